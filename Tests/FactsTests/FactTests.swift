@@ -112,6 +112,11 @@ private let origin = Network.origin
         #expect(truncated.time(of: .hostsTruncated) > 0 && truncated.time(of: .truncated) == 0)
         #expect(truncated[agent][.names].ports.count == 6)
         #expect(log.compacted(horizon: now, now: now)[agent][.names].ports.count == 5)
+
+        let nearlyFull: Int = log.byteCount * 5 / 4
+        #expect(log.shortage(bytesMax: 2 * log.byteCount) == nil)
+        #expect(log.shortage(bytesMax: nearlyFull)?.contains("80 %") == true)
+        #expect(log.compacted(horizon: 0, now: now, bytesMax: nearlyFull).time(of: .hostsTruncated) == 0)
     }
 
     @Test func sharedAddressesAreDatedAndSurviveARestart() throws {

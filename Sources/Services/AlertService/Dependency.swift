@@ -25,6 +25,7 @@ package struct Dependency: Sendable {
             switch self {
             case .workloadSource: "Failed to update workload names from \(name)"
             case .historyStorage where name == StorageKind.usage.rawValue: "The history has too little room for bills"
+            case .historyStorage where name == HistoryStorageMonitor.facts: "The dated facts are near their size limit"
             case .historyStorage: "The history's \(name) is failing"
             case .netBox: "Failed to import from NetBox at \(name)"
             }

@@ -6,9 +6,16 @@ internal import Synchronization
 
 package final class HistoryStorageMonitor: Sendable {
     private let history: HistoryCoordinator
+    private let factCapacity: @Sendable () -> StorageHealth
     private let healths = Mutex<StorageHealths>([.disk: .unknown, .bucket: .unknown])
 
-    package init(_ history: HistoryCoordinator) { self.history = history }
+    /// The storage of the leader's dated facts.
+    static let facts: String = "facts"
+
+    package init(_ history: HistoryCoordinator, factCapacity: @escaping @Sendable () -> StorageHealth) {
+        self.history = history
+        self.factCapacity = factCapacity
+    }
 
     package var job: Job {
         Job("history-storage", every: .seconds(5)) { [self] _ in
@@ -32,9 +39,10 @@ package final class HistoryStorageMonitor: Sendable {
 
     package var dependencies: [Dependency] {
         let healths = healths.withLock { $0 }
-        return StorageKind.allCases.compactMap { kind in
+        let ofHosts: [Dependency] = StorageKind.allCases.compactMap { kind in
             healths[kind].map { Dependency(.historyStorage, kind.rawValue, outcome: $0.outcome) }
         }
+        return ofHosts + [Dependency(.historyStorage, Self.facts, outcome: factCapacity().outcome)]
     }
 }
 

@@ -11,15 +11,29 @@ package struct BackupContents: Sendable {
 
     private static let fileBytesMax: Int = 256 << 20
 
-    package init(_ store: StoreContents) {
+    /// The store has only the hashes of the generated credentials, and one coordinator has their files. Blocks.
+    package init(_ store: StoreContents, dataDirectory path: String?) throws {
         values = store.values.map { (.storeValue(key: $0.key), $0.value) }
         if let definitions = store.definitions { values.append((.definitions, definitions)) }
+        guard let path else { return }
+        try addValues(DataFileNames.credentials.filter { FileIdentity(path: "\(path)/\($0)") != nil }, in: path)
     }
 
     /// No definition or record may be written meanwhile. Blocks.
     package init(dataDirectory path: String) throws {
+        try addValues(try Self.names(in: path).filter(DataFileNames.isState), in: path)
+        for folder in DataFileNames.folders { try addFiles(below: [folder], in: path) }
+    }
+
+    /// The names of the files of generated credentials that it has.
+    package var credentials: [String] {
+        DataFileNames.credentials.filter { name in values.contains { $0.entry == .dataFile(path: [name]) } }
+    }
+
+    private mutating func addValues(_ names: [String], in path: String) throws {
+        guard !names.isEmpty else { return }
         let directory: DataDirectory = try DataDirectory(path: path, shared: true)
-        for name in try Self.names(in: path) where DataFileNames.isState(name) {
+        for name in names {
             do throws(SystemError) {
                 switch try directory.read(name, sizeMax: Self.fileBytesMax) {
                 case .bytes(let bytes)?: values.append((.dataFile(path: [name]), bytes))
@@ -30,7 +44,6 @@ package struct BackupContents: Sendable {
                 throw StoreError(cannot: "read \(path)/\(name)", error)
             }
         }
-        for folder in DataFileNames.folders { try addFiles(below: [folder], in: path) }
     }
 
     /// A symbolic link leads to something that is stored elsewhere, and may be any file that the server can read.

@@ -143,7 +143,7 @@ package struct BackupDecoder: Sendable {
         guard let manifest else { return entry == .manifest }
         return switch entry {
         case .manifest, .failure: false
-        case .dataFile: manifest.cluster == nil
+        case .dataFile(let path): manifest.cluster == nil || manifest.credentials.contains(path[0])
         case .definitions, .storeValue: manifest.cluster != nil
         case .historyFile(let history, _): history < manifest.histories.count
         case .end: true

@@ -24,6 +24,10 @@ package struct BackupManifest: Equatable, Sendable {
     package let includesSamples: Bool
     /// For users, such as "from … to …"; nil if nothing has been recorded.
     package let usagePeriod: String?
+    /// For users: the usage that it is known to lack.
+    package var gap: String?
+    /// The files of generated credentials that it has.
+    package var credentials: [String] = []
 
     package init(
         release: String, created: String, cluster: Cluster?, histories: [String], includesSamples: Bool,
@@ -43,7 +47,7 @@ package struct BackupManifest: Equatable, Sendable {
         let contents: String = usage + (includesSamples ? " and samples" : " and no samples")
         let workers: String = cluster == nil ? "" : ", of \(histories.joined(separator: ", "))"
         let history: String = histories.isEmpty ? "without a history" : "with \(contents)\(workers)"
-        return "\(source) at \(created), \(history)"
+        return "\(source) at \(created), \(history)" + (gap.map { ", although \($0)" } ?? "")
     }
 
     var bytes: [UInt8] {
@@ -54,6 +58,8 @@ package struct BackupManifest: Equatable, Sendable {
         object.set("histories", .array(histories.map(JSONValue.string)))
         object.set("samples", .bool(includesSamples))
         if let usagePeriod { object.set("usage", .string(usagePeriod)) }
+        if let gap { object.set("gap", .string(gap)) }
+        object.set("credentials", .array(credentials.map(JSONValue.string)))
         if let cluster {
             object.set("shards", .number(Double(cluster.shardCount)))
             object.set("replicas", .number(Double(cluster.replicas)))
@@ -83,6 +89,10 @@ package struct BackupManifest: Equatable, Sendable {
         histories = try names.map { try text($0, "histories") }
         includesSamples = object["samples"] == .bool(true)
         usagePeriod = try object["usage"].map { try text($0, "usage") }
+        gap = try object["gap"].map { try text($0, "gap") }
+        if case .array(let listed)? = object["credentials"] {
+            credentials = DataFileNames.credentials.filter { listed.contains(.string($0)) }
+        }
         cluster = try object["shards"].map { _ in
             Cluster(shardCount: try number("shards", in: 1...65_536), replicas: try number("replicas", in: 1...2))
         }

@@ -1,26 +1,19 @@
 // Reads a backup from a file or a pipe.
 
-package import ClusterLeadership
 package import DataFiles
 
 package final class BackupReader {
     package let manifest: BackupManifest
+    /// The room on a disk for each history, and for everything else. That of a pipe is unknown, and counts as 0.
+    private(set) var historyBytes: [Int: Int] = [:], stateBytes: Int = 0
     private let input: Descriptor
     private var decoder: BackupDecoder
     /// Those that were read together with the manifest.
     private let firstFrames: [BackupFrame]
 
-    /// More than any store accepts of definitions and records.
-    private static let storeBytesMax: Int = 2 << 30
-
     /// Checks all of a file. A pipe can be read only once, so its errors appear later.
     package init(_ input: Descriptor) throws {
-        if try input.identity.isRegular {
-            var check: BackupDecoder = BackupDecoder()
-            while let bytes = try Self.read(input) { try check.check(bytes) }
-            _ = try check.finish()
-            try input.rewind()
-        }
+        let sizes: [BackupEntry: Int] = try input.identity.isRegular ? try Self.check(input) : [:]
         var decoder: BackupDecoder = BackupDecoder()
         var frames: [BackupFrame] = []
         while decoder.manifest == nil, let bytes = try Self.read(input) { frames += try decoder.decode(bytes) }
@@ -28,6 +21,25 @@ package final class BackupReader {
         self.input = input
         self.decoder = decoder
         firstFrames = frames
+        for (entry, bytes) in sizes.mapValues(FreeSpace.allocated) {
+            if case .historyFile(let number, _) = entry {
+                historyBytes[number, default: 0] += bytes
+            } else {
+                stateBytes += bytes
+            }
+        }
+    }
+
+    /// - Returns: the size of each entry.
+    private static func check(_ file: Descriptor) throws -> [BackupEntry: Int] {
+        var decoder: BackupDecoder = BackupDecoder()
+        var sizes: [BackupEntry: Int] = [:]
+        while let bytes = try read(file) {
+            for frame in try decoder.decode(bytes) { sizes[frame.entry, default: 0] += frame.bytes.count }
+        }
+        _ = try decoder.finish()
+        try file.rewind()
+        return sizes
     }
 
     /// Returns only if the backup is complete. Call it once.
@@ -35,23 +47,6 @@ package final class BackupReader {
         try firstFrames.forEach(body)
         while let bytes = try Self.read(input) { try decoder.decode(bytes).forEach(body) }
         _ = try decoder.finish()
-    }
-
-    package func storeContents() throws -> StoreContents {
-        var contents: StoreContents = StoreContents()
-        var definitions: [UInt8] = []
-        var byteCount: Int = 0
-        try forEachFrame { frame in
-            switch frame.entry {
-            case .definitions: definitions += frame.bytes
-            case .storeValue(let key): contents.values[key, default: []] += frame.bytes
-            default: return
-            }
-            byteCount += frame.bytes.count
-            guard byteCount <= Self.storeBytesMax else { throw BackupError("the backup's store exceeds 2 GiB") }
-        }
-        contents.definitions = definitions.isEmpty ? nil : definitions
-        return contents
     }
 
     /// nil at the end.

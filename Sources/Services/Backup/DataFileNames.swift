@@ -8,7 +8,7 @@ enum DataFileNames {
     static let folders: [String] = ["apps", "store"]
     static let promotion: String = PromotionRecord.key + ".json"
 
-    private static let credentials: [String] = ["admin-password", "read-token"]
+    static let credentials: [String] = ["admin-password", "read-token"]
 
     /// Definitions, pages of records, and the generated credentials.
     static func isState(_ name: String) -> Bool {

@@ -42,11 +42,15 @@ final class RestoredDirectory {
         }
     }
 
-    /// Makes room by deleting the present data now, with what earlier restores have moved aside.
+    /// The paths of the present data, and of what earlier restores have moved aside.
+    var discardable: [String] {
+        (present + fileNames(in: path).filter { $0.hasPrefix(Self.asidePrefix) }).map { "\(path)/\($0)" }
+    }
+
+    /// Makes room by deleting that now.
     func discard() throws {
         try directory.replace(FormatVersion.name, with: FormatVersion.interruptedRestore)
-        let asides: [String] = fileNames(in: path).filter { $0.hasPrefix(Self.asidePrefix) }
-        for name in present + asides { Self.removeTree("\(path)/\(name)") }
+        discardable.forEach(Self.removeTree)
     }
 
     /// Begins a file, or continues the previous one.

@@ -53,6 +53,16 @@ enum DetailFile: String, CaseIterable {
 }
 
 extension HistoryStore {
+    /// What the file has once it is up to date.
+    func contents(of file: DetailFile) -> [UInt8] {
+        switch file {
+        case .names: profiles.wireBytes
+        case .ports: profiles.storedPorts
+        case .coverage: storedCoverage
+        case .facts, .factJournal: factPages.filter { $0.isJournal == (file == .factJournal) }.wireBytes
+        }
+    }
+
     /// Continues the history of a directory or an archive.
     /// - Parameter file: returns nil for a file that does not exist.
     /// - Returns: the files that could not be read.

@@ -6,33 +6,79 @@ internal import History
 
 struct DirectorySnapshot: Sendable {
     private enum Source: Sendable {
-        case segment(Segment, layer: Int)
         case file(name: String, Descriptor, remaining: Range<Int>)
-        case index
         case bytes(name: String, ArraySlice<UInt8>)
+        case segment(Segment, layer: Int)
+        case batch(UnwrittenBatch)
+        case index
     }
 
     private let files: SegmentFiles
+    private let sizes: SegmentSizes
+    private let layers: [Int]
+    /// Segments from this number on have no file.
+    private let firstUnwritten: Int
     private var index: SegmentIndex
     /// The next one last.
-    private var sources: [Source]
+    private var sources: [Source] = []
 
     /// No write may overlap with this.
-    init(_ reader: SegmentReader, in directory: DataDirectory, includesSamples: Bool) throws {
-        guard let files = reader.files as? SegmentFiles else { fatalError("BUG: a backup of an archive") }
-        self.files = files
-        index = reader.index
-        for layer in 0..<Layer.count where !includesSamples && !Layer.hasCounters(layer) {
+    init(_ segments: SegmentSet, includesSamples: Bool) throws {
+        files = segments.files
+        sizes = segments.sizes
+        layers = (0..<Layer.count).filter { includesSamples || Layer.hasCounters($0) }
+        firstUnwritten = segments.index.nextNumber
+        index = segments.index
+        for layer in 0..<Layer.count where !layers.contains(layer) {
             index.segments[layer] = []
             index.missing[layer] = Intervals(0..<historyTimeMax)
         }
-        let segments: [Source] = index.segments.enumerated().flatMap { layer, segments in
-            segments.map { Source.segment($0, layer: layer) }
-        }
         let details: [Source] = try DetailFile.allCases.flatMap(\.fileNames).compactMap { name in
-            try Self.source(name) { () throws(SystemError) in try directory.open(name) }
+            try Self.source(name) { () throws(SystemError) in try segments.directory.open(name) }
         }
-        sources = (details + segments + [.index]).reversed()
+        sources = (details + listedSegments + [.index]).reversed()
+    }
+
+    private var listedSegments: [Source] {
+        index.segments.enumerated().flatMap { layer, segments in segments.map { Source.segment($0, layer: layer) } }
+    }
+
+    /// Adds what a flush has failed to write, as that would have done. Call it before `next`.
+    mutating func add(
+        _ unsaved: UnsavedHistory, of store: HistoryStore, journals: [SegmentWriter.Journal], encoder: ParallelEncoder
+    ) {
+        var batches: [UnwrittenBatch] = []
+        for layer in layers {
+            let contents: UnsavedLayer = unsaved.layers[layer]
+            index.missing[layer].formUnion(contents.lost)
+            if Layer.isOriginal(layer) {
+                // Their samples are in the compact layers too; only payload is lost.
+                index.missing[layer].formUnion(Intervals(from: index.until, to: unsaved.until))
+            }
+            for one in contents.chunks {
+                guard let chunk = one.content else {
+                    index.missing[layer].insert(one.interval)
+                    continue
+                }
+                batches.append(UnwrittenBatch(layer: layer) { chunk.encoded })
+                guard chunk.generation == journals[layer].generation else { continue }
+                index.segments[layer].removeAll { journals[layer].numbers.contains($0.number) }
+            }
+            if let pending = encoder.encode(contents.pending, as: Layer.encoding(of: layer)) {
+                batches.append(UnwrittenBatch(layer: layer) { pending })
+            }
+        }
+        describe(by: unsaved.metadata, until: unsaved.until)
+        let details: [Source] = DetailFile.allCases.flatMap { file -> [Source] in
+            let bytes: [UInt8] = VersionedFile.bytes(store.contents(of: file))
+            return file.fileNames.map { Source.bytes(name: $0, bytes[...]) }
+        }
+        sources = (details + listedSegments + batches.map(Source.batch) + [.index]).reversed()
+    }
+
+    mutating func describe(by metadata: HistoryMetadata, until: Int64) {
+        index.metadata = metadata
+        index.until = until
     }
 
     /// nil if the file does not exist.
@@ -55,6 +101,9 @@ struct DirectorySnapshot: Sendable {
             switch source {
             case .segment(let segment, let layer): try open(segment, of: layer)
             case .file(let name, let file, let remaining): return try read(remaining, of: file, named: name)
+            case .batch(let batch):
+                let (name, bytes) = index.add(batch, from: firstUnwritten, sizes: sizes)
+                sources.append(.bytes(name: name, bytes[...]))
             case .index:
                 let bytes: [UInt8] = VersionedFile.bytes(index.wireBytes)
                 sources += SegmentIndex.fileNames.map { Source.bytes(name: $0, bytes[...]) }

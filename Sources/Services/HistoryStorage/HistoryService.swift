@@ -111,9 +111,9 @@ package final class HistoryService: Sendable {
         merges = isPersistent ? MergeThread(store, scans: scans, logger: logger) : nil
         maintenance.withLock { _ = expire(&$0) }
         merges?.start(mergeWriter)
-        let backups: RunningBackups = RunningBackups { [weak self] includesSamples in
+        let backups: RunningBackups = RunningBackups { [weak self] scope in
             guard let self else { throw HistoryBackupError("the process is stopping") }
-            return try snapshot(includesSamples: includesSamples)
+            return try snapshot(of: scope)
         }
         if isPersistent { store.backups = backups }
         startThread(named: "weir-compaction") { [self] in
@@ -160,14 +160,12 @@ package final class HistoryService: Sendable {
         _ = uploads.upload(within: HistoryService.handoverWaitMax)
     }
 
-    /// Writes what is only in memory, and returns the directory as it is then. Blocks.
-    private func snapshot(includesSamples: Bool) throws -> DirectorySnapshot {
+    /// Writes what is only in memory, and returns the history as it is then. Blocks.
+    private func snapshot(of scope: BackupScope) throws -> DirectorySnapshot {
         try maintenance.withLock { maintenance in
             guard let writer = maintenance.writer else { fatalError("BUG: a backup without a directory") }
             if store.seen == nil { writer.flushFacts() } else { writer.flush(isLast: true) }
-            guard let reader = store.disk as? SegmentReader else { fatalError("BUG: a directory without a reader") }
-            if let error = reader.writeError { throw HistoryBackupError(error) }
-            return try DirectorySnapshot(reader, in: writer.directory, includesSamples: includesSamples)
+            return try writer.snapshot(of: scope)
         }
     }
 

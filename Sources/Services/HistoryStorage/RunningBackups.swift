@@ -11,20 +11,20 @@ final class RunningBackups: HistoryBackups {
         var lastRequest: Int64 = monotonicNow
     }
 
-    private let takeSnapshot: @Sendable (_ includesSamples: Bool) throws -> DirectorySnapshot
+    private let takeSnapshot: @Sendable (BackupScope) throws -> DirectorySnapshot
     private let backups: Mutex<[UInt64: Backup]> = Mutex([:])
 
     private static let countMax: Int = 8
     /// Unit: nanoseconds.
     private static let idleTimeMax: Int64 = 300_000_000_000
 
-    init(takeSnapshot: @escaping @Sendable (_ includesSamples: Bool) throws -> DirectorySnapshot) {
+    init(takeSnapshot: @escaping @Sendable (BackupScope) throws -> DirectorySnapshot) {
         self.takeSnapshot = takeSnapshot
     }
 
-    func piece(at position: Int, of id: UInt64, includesSamples: Bool) throws -> BackupPiece? {
+    func piece(at position: Int, of id: UInt64, scope: BackupScope) throws -> BackupPiece? {
         let running: Backup? = backups.withLock { $0.removeValue(forKey: id) }
-        let found: Backup? = position == 0 ? Backup(snapshot: try takeSnapshot(includesSamples)) : running
+        let found: Backup? = position == 0 ? Backup(snapshot: try takeSnapshot(scope)) : running
         guard var backup = found, backup.position == position else {
             throw HistoryBackupError("the snapshot has expired, or the process has restarted")
         }

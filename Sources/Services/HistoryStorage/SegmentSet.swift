@@ -20,7 +20,7 @@ struct SegmentSet {
     var index: SegmentIndex
     /// The size of the index when it was last written.
     private(set) var indexBytes = 0
-    private var files: SegmentFiles
+    private(set) var files: SegmentFiles
     private let logger: Logger
     private var budget: DiskBudget
     /// The last segment of each sequence, while it grows.
@@ -29,6 +29,9 @@ struct SegmentSet {
     private var evicted: [Int] = [], replaced: [Int] = []
     private var hasReportedLowSpace = false
     private var lastDiskLimit: Int = .max
+    /// Whether the directory was written with a higher limit. Lowering that must not delete bills before anyone could
+    /// react to the incident, so protected usage then stays beyond it.
+    private var isLimitLowered: Bool = false
     private var lastAudit = monotonicNow
 
     /// The limit for the batches of one segment, which a scan walks through.
@@ -48,6 +51,7 @@ struct SegmentSet {
         budget = DiskBudget(directory, bytes: index.fileBytes)
         sizes = SegmentSizes(capacity: min(bytesMax, budget.totalBytes))
         lastDiskLimit = diskLimit
+        isLimitLowered = index.fileBytes > bytesMax
         audit()
     }
 
@@ -228,7 +232,9 @@ struct SegmentSet {
     mutating func shrink(diskLimit: Int, _ protection: UsageProtection) {
         lastDiskLimit = diskLimit
         let limit = bytesMax - min(BatchHeader.checkpoint(index.wireBytes).count + 64, bytesMax / 2)
-        while layerBytes.reduce(0, +) > limit, let layer = layerToShrink(protection) { evictOldest(of: layer) }
+        while layerBytes.reduce(0, +) > max(limit, bytesMin(protection)), let layer = layerToShrink(protection) {
+            evictOldest(of: layer)
+        }
         if index.fileBytes > diskLimit, !hasReportedLowSpace {
             hasReportedLowSpace = true
             logger.warning(
@@ -243,12 +249,23 @@ struct SegmentSet {
 
     private func chargedBytes(of segment: Segment) -> Int { max(segment.fileBytes, sizes.chargedBytesMin) }
 
-    private var protectedBytesMax: Int { Int(Double(min(bytesMax, lastDiskLimit)) * UsageProtection.directoryShare) }
+    private func chargedOldest(of layer: Int) -> Layer.Oldest? {
+        index.segments[layer].first.map { (chargedBytes(of: $0), $0.extent.interval.upperBound) }
+    }
+
+    /// What a lowered limit leaves: the protected usage, and the usual room for everything else.
+    private func bytesMin(_ protection: UsageProtection) -> Int {
+        guard isLimitLowered else { return 0 }
+        let others: Int = Int(Double(bytesMax) * (1 - UsageProtection.directoryShare))
+        return protection.protectedBytes(of: layerBytes, oldest: chargedOldest) + others
+    }
+
+    private var protectedBytesMax: Int {
+        Int(Double(isLimitLowered ? lastDiskLimit : min(bytesMax, lastDiskLimit)) * UsageProtection.directoryShare)
+    }
 
     private func layerToShrink(_ protection: UsageProtection) -> Int? {
-        protection.layerToShrink(bytes: layerBytes, protectedBytesMax: protectedBytesMax) { layer in
-            index.segments[layer].first.map { (chargedBytes(of: $0), $0.extent.interval.upperBound) }
-        }
+        protection.layerToShrink(bytes: layerBytes, protectedBytesMax: protectedBytesMax, oldest: chargedOldest)
     }
 
     /// The newest segment of each layer stays, unless that would cost usage. Without room even for those, writing

@@ -12,7 +12,7 @@ internal import Wire
 
 /// Used by one thread at a time.
 final class SegmentWriter {
-    private struct Journal {
+    struct Journal {
         /// That of the chunk that will replace it.
         var generation = 0
         var numbers: Set<Int> = []
@@ -176,6 +176,18 @@ final class SegmentWriter {
             do throws(StoreError) { try writeCheckpoint(isDue: false) } catch { failure = error }
             commit(after: failure)
         }
+    }
+
+    /// The history after the latest flush, with what that could not write.
+    func snapshot(of scope: BackupScope) throws -> DirectorySnapshot {
+        // Another process may have changed the files.
+        try directory.ensureLocked()
+        var snapshot = try DirectorySnapshot(segments, includesSamples: scope.includesSamples)
+        if hasFailed { snapshot.add(unsaved, of: store, journals: journals, encoder: encoder) }
+        if let time = scope.replayTime, let idle = store.idleMetadata(through: time) {
+            snapshot.describe(by: idle, until: time + 1)
+        }
+        return snapshot
     }
 
     private func reportExpiry(bytes: Int) {

@@ -13,6 +13,10 @@ package final class BackupKeys: Sendable {
     package let backupAllowsGaps = SettingKey<Bool>(
         "allow.gaps", .boolean, default: false, for: [.backup], scope: .commandLineOnly,
         help: "Back up a cluster although the history of a former worker is missing")
+    /// Unit: seconds.
+    package let backupIdleTimeout = SettingKey<Double>(
+        "idle.timeout", .seconds(1...3_600), default: 300, for: [.backup], scope: .commandLineOnly,
+        help: "Fail if the server sends nothing for this time")
     package let restoreWorker = SettingKey<String?>(
         "worker", .optional(.text), default: nil, for: [.restore], scope: .commandLineOnly,
         help: "Restore the history of this worker of a cluster")
@@ -28,7 +32,7 @@ package final class BackupKeys: Sendable {
 
     var group: SettingGroup {
         SettingGroup(
-            "Backup", backupFile, backupSamples, backupAllowsGaps, restoreWorker, restoreReplace,
+            "Backup", backupFile, backupSamples, backupAllowsGaps, backupIdleTimeout, restoreWorker, restoreReplace,
             restoreDiscardsHistory, restorePromote)
     }
 }

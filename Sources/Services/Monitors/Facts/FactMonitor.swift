@@ -6,7 +6,7 @@ internal import Billing
 internal import Bytes
 internal import Clocks
 internal import Facts
-internal import History
+package import History
 package import Logging
 package import QueryDistribution
 internal import QueryScope
@@ -75,6 +75,11 @@ package actor FactMonitor {
         case .failed(let reason, let ownTimes): return ownTimes.contains(interval.lowerBound) ? nil : reason
         case .complete: return nil
         }
+    }
+
+    /// Whether the facts have room to grow.
+    package nonisolated var capacity: StorageHealth {
+        state.withLock { $0.map { StorageHealth(error: $0.recorder.log.shortage()) } ?? .unknown }
     }
 
     nonisolated var isLoading: Bool { imports.withLock { $0 == .pending } }

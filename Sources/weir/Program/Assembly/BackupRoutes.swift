@@ -15,7 +15,6 @@ internal import Membership
 internal import Monitors
 internal import NIOCore
 internal import QueryDistribution
-internal import QueryScope
 internal import RecordStorage
 internal import Settings
 internal import Supervision
@@ -28,11 +27,6 @@ struct BackupRoutes: Sendable {
     let control: ControlPlane
     let audit: AuditStorage
     let logger: Logger
-
-    /// Failovers leave shorter gaps. Unit: nanoseconds.
-    private static let missingWorkerTimeMin: Int = 3_600_000_000_000
-    /// 13 months. Workers evict older usage at different times. Unit: nanoseconds.
-    private static let protectedUsage: Int64 = 396 * 86_400_000_000_000
 
     var routes: [Route] { [backup, promote] }
 
@@ -89,62 +83,30 @@ struct BackupRoutes: Sendable {
     }
 
     private func beginBackup(includesSamples: Bool, allowsGaps: Bool) async throws -> BackupStream {
-        let cluster: BackupManifest.Cluster? = try control.node.cluster.map { view in
-            try Self.cluster(view, allowsGaps: allowsGaps)
-        }
-        let histories: [HistoryBackup] = try await control.queries.history.backups(includesSamples: includesSamples)
-        let usage: ScanPlan? = try await usageCoverage()
-        if !allowsGaps { try requireAllShards(in: usage, of: histories) }
+        let cluster: BackupManifest.Cluster? = try control.node.cluster.map(Self.cluster)
+        let clock: StateClock = control.node.clock
+        let scope: BackupScope = BackupScope(
+            includesSamples: includesSamples, replayTime: clock.isCapture ? clock.now : nil)
+        let histories: [HistoryBackup] = try await control.queries.history.backups(
+            of: scope, skipsUnresponsive: allowsGaps)
+        let completeness: BackupCompleteness = try await BackupCompleteness(of: histories, in: control)
+        if !allowsGaps, let gap = completeness.gap { throw BackupError("\(gap.description); \(gap.remedy)") }
         try await storePendingChanges()
-        let manifest: BackupManifest = BackupManifest(
+        let contents: BackupContents = try await contents()
+        var manifest: BackupManifest = BackupManifest(
             release: Weir.version, created: Timestamp.text(StateClock(.machine).now, decimals: 3), cluster: cluster,
             histories: histories.map { $0.nodeName ?? "" }, includesSamples: includesSamples,
-            usagePeriod: usage?.held.bounds.map(Self.text(of:)))
-        return BackupStream(manifest, try await contents(), histories: histories)
+            usagePeriod: completeness.usagePeriod)
+        manifest.gap = completeness.gap?.description
+        manifest.credentials = contents.credentials
+        return BackupStream(manifest, contents, histories: histories)
     }
 
-    /// The history does not move with the shards, so it is not enough that each of them has a worker.
-    private static func cluster(_ view: ClusterView, allowsGaps: Bool) throws -> BackupManifest.Cluster {
-        guard let snapshot = view.snapshot, let map = view.map, !map.workers.isEmpty else {
+    private static func cluster(_ view: ClusterView) throws -> BackupManifest.Cluster {
+        guard view.snapshot != nil, let map = view.map, !map.workers.isEmpty else {
             throw BackupError("the cluster has no workers yet")
         }
-        let mapped: Set<String> = Set(map.workers.map(\.name))
-        let workers: [ClusterSnapshot.Member] = snapshot.members.filter { $0.join.role == .worker }
-        let unmapped: [String] = workers.filter { !$0.heartbeat.isDraining }.map(\.join.name).filter {
-            !mapped.contains($0)
-        }
-        if !allowsGaps, let name = (unmapped + snapshot.absent.map(\.name)).min() {
-            throw BackupError("the worker \(name) is missing; start it, or use --allow-gaps to omit its history")
-        }
         return BackupManifest.Cluster(shardCount: map.shardCount, replicas: map.replicas)
-    }
-
-    /// Which shards and times the histories have usage of; nil without a history.
-    private func usageCoverage() async throws -> ScanPlan? {
-        let history: HistoryCoordinator = control.queries.history
-        let survey: SurveyRequest = SurveyRequest(agents: .all, interval: history.past, reading: .usage)
-        do { return try await history.plan(survey, isExact: true) } catch HistoryError.disabled { return nil }
-    }
-
-    /// The leader forgets a worker that has stopped or failed, whose volume may still have a part of the bills.
-    private func requireAllShards(in usage: ScanPlan?, of histories: [HistoryBackup]) throws {
-        guard !histories.isEmpty, let usage, let held = usage.held.bounds else { return }
-        let persistent: Set<String?> = Set(histories.map(\.nodeName))
-        let hosts: [any HistoryHost] = control.queries.history.hosts().filter { !$0.isDeparting }
-        if let name = hosts.compactMap(\.nodeName).first(where: { !persistent.contains($0) }) {
-            throw BackupError("the worker \(name) has no history directory; use --allow-gaps to omit its usage")
-        }
-        let billed: Range<Int64> = max(held.lowerBound, held.upperBound - Self.protectedUsage)..<held.upperBound
-        let gaps: [HistoryGap] = usage.gaps(in: billed).filter { $0.shardCount < $0.neededCount }
-        let partial: [Range<Int64>] = Intervals(union: gaps.map(\.interval)).ranges
-        guard let gap = partial.last(where: { $0.count >= Self.missingWorkerTimeMin }) else { return }
-        throw BackupError(
-            "no running worker has the usage of some shards \(Self.text(of: gap)); start the worker that has it, or "
-                + "use --allow-gaps if it is lost")
-    }
-
-    private static func text(of times: Range<Int64>) -> String {
-        "from \(Timestamp.text(times.lowerBound, decimals: 3)) to \(Timestamp.text(times.upperBound, decimals: 3))"
     }
 
     /// A full store must not prevent the backup of what it has, so only the facts, which bills need, are required.
@@ -163,7 +125,8 @@ struct BackupRoutes: Sendable {
     private func contents() async throws -> BackupContents {
         let pause: WritePause = control.recordWrites
         if let store = control.node.store {
-            return BackupContents(try await pause.during { try await StoreContents(of: store, logger: logger) })
+            let stored: StoreContents = try await pause.during { try await StoreContents(of: store, logger: logger) }
+            return try await onFileThread { try BackupContents(stored, dataDirectory: dataDirectory(settings)) }
         }
         guard let path = dataDirectory(settings) else {
             throw HTTPProblem(409, "this server has no data directory, so it has nothing to back up")

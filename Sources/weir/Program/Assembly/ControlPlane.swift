@@ -164,7 +164,7 @@ struct ControlPlane: Sendable {
         ) { attacks.conditions }
         sources.labels = { [labels] in await labels.current() }
         sources.hostName = { [hosts] address in await hosts.read { $0[address]?.name } }
-        let storage = HistoryStorageMonitor(queries.history)
+        let storage = HistoryStorageMonitor(queries.history) { [labels] in labels.facts.capacity }
         sources.dependencies = { [pods, netBox, hostJob = workloadHosts.job.name] in
             var all = [Dependency(.workloadSource, "hosts", job: supervisor.statuses.first { $0.name == hostJob })]
             if pods.isEnabled { all.append(Dependency(.workloadSource, "kubernetes", outcome: await pods.outcome)) }
@@ -181,6 +181,7 @@ struct ControlPlane: Sendable {
             TemporaryFlows.expiryJob(of: [scrapedFlows, consoleFlows]),
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
             pods.job, storage.job, storage.provenanceJob, netBox?.job,
+            node.cluster.map { _ in UsageStartRecord(queries.history, records: priorityRecords).job },
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job,
             poller.job { [labels] in labels.definiteTable }.running(whileOpen: node.outbound),
             Job(continuous: "promotion") { _ in await node.outbound.follow { _ in await definitions.updateOutputs() } },

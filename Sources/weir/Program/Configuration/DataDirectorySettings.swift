@@ -16,12 +16,15 @@ func dataDirectory(_ settings: Settings) -> String? {
     switch settings.command {
     case .ingest: return nil
     case .worker: return workerDirectory(named: settings.name ?? "1", settings)
-    case .coordinator: return clusterDirectory(settings).map { $0 + "/coordinator" }
+    case .coordinator: return coordinatorDirectory(settings)
     default: return stateDirectory()
     }
 }
 
 func explicitDataDirectory(_ settings: Settings) -> String? { settings.dataDir == noDirectory ? nil : settings.dataDir }
+
+/// The default directory of a coordinator.
+func coordinatorDirectory(_ settings: Settings) -> String? { clusterDirectory(settings).map { $0 + "/coordinator" } }
 
 /// The default directory of a worker. A name may contain anything, so it is escaped as in a URL.
 func workerDirectory(named name: String, _ settings: Settings) -> String? {

@@ -82,7 +82,7 @@ private func claimingWorkerDirectory(_ settings: Settings) throws -> Settings {
 }
 
 /// Only its owner may enter it, as the XDG Base Directory Specification requires.
-private func createStateDirectory() throws {
+func createStateDirectory() throws {
     guard let path = stateDirectory(), FileIdentity(path: path) == nil else { return }
     _ = try DataDirectory(path: path, shared: true)
     chmod(path, 0o700)

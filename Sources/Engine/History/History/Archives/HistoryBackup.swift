@@ -17,11 +17,22 @@ package struct BackupPiece: Sendable {
     }
 }
 
+package struct BackupScope: Sendable {
+    package let includesSamples: Bool
+    /// The present of a replay. A fast one announces only its end, so a worker without datagrams records no time.
+    package let replayTime: Int64?
+
+    package init(includesSamples: Bool, replayTime: Int64?) {
+        self.includesSamples = includesSamples
+        self.replayTime = replayTime
+    }
+}
+
 /// HistoryStorage implements this.
 package protocol HistoryBackups: Sendable {
     /// Position 0 takes a snapshot, and each further request must have the next position. Blocks.
     /// - Returns: nil after the last piece.
-    func piece(at position: Int, of backup: UInt64, includesSamples: Bool) throws -> BackupPiece?
+    func piece(at position: Int, of backup: UInt64, scope: BackupScope) throws -> BackupPiece?
 }
 
 extension HistoryStore {
@@ -29,6 +40,27 @@ extension HistoryStore {
     package var backups: (any HistoryBackups)? {
         get { state.withLock { $0.backups } }
         set { state.withLock { $0.backups = newValue } }
+    }
+
+    /// States that this process has had its shards until a time, although it has never received anything. Otherwise
+    /// they would be gaps after a restore.
+    /// - Returns: nil if it has recorded a time itself.
+    package func idleMetadata(through time: Int64) -> HistoryMetadata? {
+        let state: State = state.withLock { $0 }
+        guard seen == nil, state.floor == 0, (1..<historyTimeMax - 1).contains(time) else { return nil }
+        var metadata: HistoryMetadata = state.currentMetadata(until: time + 1)
+        metadata.timeline.resume(at: time, until: 0)
+        metadata.ownership = metadata.ownership.ended(seen: time..<time + 1)
+        return metadata
+    }
+
+    /// By the clock; 0 if the directory has all its usage.
+    var usageEvictedUntil: Int64 {
+        let state: State = state.withLock { $0 }
+        let missing: Intervals? = state.disk?.missing(of: Layer.usage).clamped(
+            to: 0..<state.layers[Layer.usage].horizon)
+        guard let evicted = missing?.range(containing: 0) else { return 0 }
+        return max(0, state.metadata.timeline.clockTimes(Intervals(evicted)).bounds?.upperBound ?? 0)
     }
 }
 
@@ -45,9 +77,9 @@ package struct HistoryBackup: Sendable {
     /// nil for this process.
     package var nodeName: String? { host.nodeName }
 
-    fileprivate init(of host: any HistoryHost, includesSamples: Bool) {
+    fileprivate init(of host: any HistoryHost, scope: BackupScope) {
         self.host = host
-        request = BackupRequest(id: .random(in: 0 ... .max), includesSamples: includesSamples, position: 0)
+        request = BackupRequest(id: .random(in: 0 ... .max), scope: scope, position: 0)
     }
 
     /// nil after the last piece.
@@ -60,16 +92,32 @@ package struct HistoryBackup: Sendable {
 }
 
 extension HistoryCoordinator {
-    /// One for each host that has a directory. Throws if a host does not respond, or cannot write to its directory.
-    package func backups(includesSamples: Bool) async throws -> [HistoryBackup] {
+    /// One for each host that has a directory.
+    /// - Parameter skipsUnresponsive: if false, a host that does not respond is an error.
+    package func backups(of scope: BackupScope, skipsUnresponsive: Bool) async throws -> [HistoryBackup] {
         let hosts: [any HistoryHost] = hosts().filter { !$0.isDeparting }
         let reports: StorageReports = try await storageReports(of: hosts)
         return try hosts.compactMap { host in
-            guard let report = reports.first(where: { $0.host.nodeName == host.nodeName })?.report else {
+            let report: StorageReport? = reports.first { $0.host.nodeName == host.nodeName }?.report
+            guard report != nil || skipsUnresponsive && host.nodeName != nil else {
                 throw HistoryBackupError("\(host.title) does not respond")
             }
-            return report.healths[.disk].map { _ in HistoryBackup(of: host, includesSamples: includesSamples) }
+            return report?.healths[.disk].map { _ in HistoryBackup(of: host, scope: scope) }
         }
+    }
+
+    /// The times of which any running host with a directory has usage.
+    package func persistedUsageTimes() async throws -> Intervals {
+        let reports: StorageReports = try await storageReports(of: hosts().filter { !$0.isDeparting })
+        let persistent: [any HistoryHost] = reports.filter { $0.report.healths[.disk] != nil }.map(\.host)
+        let request: SurveyRequest = SurveyRequest(agents: .all, interval: past, reading: .usage)
+        let surveys: Surveys = try await survey(request, of: persistent)
+        return Intervals(union: surveys.flatMap(\.survey.ownershipIntervals).map(\.interval)).clamped(to: past)
+    }
+
+    /// The time before which a retention period or a size limit explains missing usage.
+    package func usageDeletedUntil() async throws -> Int64 {
+        try await storageReports(of: hosts()).map { max($0.report.hiddenUntil, $0.report.usageEvictedUntil) }.max() ?? 0
     }
 }
 
@@ -79,7 +127,7 @@ extension HistoryHost {
 
 struct BackupRequest: HistoryRequest {
     let id: UInt64
-    let includesSamples: Bool
+    let scope: BackupScope
     var position: Int
 
     static let number: UInt8 = 93
@@ -92,7 +140,7 @@ struct BackupRequest: HistoryRequest {
             return BackupResponse(failure: "its directory could not be opened; see the log")
         }
         do {
-            return BackupResponse(piece: try backups.piece(at: position, of: id, includesSamples: includesSamples))
+            return BackupResponse(piece: try backups.piece(at: position, of: id, scope: scope))
         } catch {
             return BackupResponse(failure: "\(error)")
         }
@@ -107,12 +155,15 @@ struct BackupResponse: Sendable {
 extension BackupRequest {
     func encode(into writer: inout WireWriter) {
         writer.write(id)
-        writer.write(includesSamples)
+        writer.write(scope.includesSamples)
+        writer.write(scope.replayTime)
         writer.write(position)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
-        self.init(id: try reader.value(), includesSamples: try reader.value(), position: try reader.value())
+        id = try reader.value()
+        scope = BackupScope(includesSamples: try reader.value(), replayTime: try reader.value(Int64?.self))
+        position = try reader.value()
     }
 }
 

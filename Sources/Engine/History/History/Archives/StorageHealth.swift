@@ -88,6 +88,8 @@ struct StorageReport: Sendable {
     var installation: Installation?
     /// The start of the retention period; 0 without one.
     var hiddenUntil: Int64 = 0
+    /// The time up to which the host has evicted its own usage.
+    var usageEvictedUntil: Int64 = 0
 }
 
 struct StorageRequest: HistoryRequest {
@@ -104,6 +106,7 @@ struct StorageRequest: HistoryRequest {
         var report = StorageReport()
         report.installation = context.store.installation
         report.hiddenUntil = context.store.state.withLock { $0.hiddenUntil }
+        report.usageEvictedUntil = context.store.usageEvictedUntil
         let (disk, directoryError) = context.store.state.withLock { ($0.disk, $0.directoryError) }
         if let disk { report.healths[.disk] = StorageHealth(error: disk.error) }
         if let directoryError { report.healths[.disk] = .failing(directoryError) }
@@ -142,6 +145,7 @@ extension StorageReport: WireCodable {
         writer.write(installation)
         writer.write(isBucketShared)
         writer.write(hiddenUntil)
+        writer.write(usageEvictedUntil)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -156,6 +160,7 @@ extension StorageReport: WireCodable {
         installation = try reader.value(Installation?.self)
         isBucketShared = try reader.value()
         hiddenUntil = try reader.value()
-        guard hiddenUntil >= 0 else { throw reader.fault(.badValue) }
+        usageEvictedUntil = try reader.value()
+        guard hiddenUntil >= 0, usageEvictedUntil >= 0 else { throw reader.fault(.badValue) }
     }
 }

@@ -19,6 +19,8 @@ struct UsageCapacity {
     let bytesMax: Int
     /// The time for which usage must be retained.
     var period: Int64 = UsageProtection.period
+    /// Whether the directory is larger than a lowered limit.
+    var exceedsLimit: Bool = false
 
     /// Checkpoints and rollups take some of the room, and eviction deletes entire segments.
     private static let usableShare: Double = 0.9
@@ -34,9 +36,13 @@ struct UsageCapacity {
         let needed: Double = max(used, growth(ofNewest: used * Self.recentShare) * Double(period))
         guard needed > room else { return .working }
         let state: String =
-            used < room
-            ? "usage fills \(Int(100 * used / room)) % of its room, after which the oldest is deleted from bills"
-            : "usage fills its room, so the oldest is about to be deleted from bills, or already has been"
+            if used < room {
+                "usage fills \(Int(100 * used / room)) % of its room, after which the oldest is deleted from bills"
+            } else if exceedsLimit {
+                "usage does not fit the lowered limit, so the directory exceeds that to retain the bills"
+            } else {
+                "usage fills its room, so the oldest is about to be deleted from bills, or already has been"
+            }
         return .failing("\(state); \(remedy(bytes: Double(bytesMax) * needed / room))")
     }
 
@@ -74,6 +80,7 @@ extension HistoryStore {
             extents: extents.filter { $0.interval.upperBound > state.usageProtection.since },
             limit: disk.map { $0.diskLimit < $0.bytesMax ? .freeSpace : .directory } ?? .memory,
             bytesMax: disk.map { min($0.diskLimit, $0.bytesMax) } ?? state.bytesMax)
+        capacity.exceedsLimit = capacity.limit == .directory && disk?.bytes ?? 0 > capacity.bytesMax
         if state.hiddenUntil > 0 {
             let now: Int64 = (seen?.upperBound ?? state.floor) - state.metadata.timeline.last.offset
             capacity.period = min(capacity.period, max(0, now - state.hiddenUntil))

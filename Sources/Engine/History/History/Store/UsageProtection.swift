@@ -23,13 +23,16 @@ package struct UsageProtection: Sendable {
         sparing isSpared: (Int) -> Bool = { _ in false }
     ) -> Int? {
         func isProtected(_ layer: Int) -> Bool { protects(layer, bytes: bytes, oldest: oldest) }
-        let protectedBytes: Int = bytes.indices.reduce(0) { $0 + (isProtected($1) ? bytes[$1] : 0) }
-        if protectedBytes <= protectedBytesMax,
+        if protectedBytes(of: bytes, oldest: oldest) <= protectedBytesMax,
             let layer = Layer.toShrink(bytes: bytes, oldest: oldest, sparing: { isSpared($0) || isProtected($0) })
         {
             return layer
         }
         return Layer.toShrink(bytes: bytes, oldest: oldest, sparing: isSpared)
+    }
+
+    package func protectedBytes(of bytes: [Int], oldest: (Int) -> Layer.Oldest?) -> Int {
+        bytes.indices.reduce(0) { $0 + (protects($1, bytes: bytes, oldest: oldest) ? bytes[$1] : 0) }
     }
 
     /// Whether bills need the oldest data of a layer.

@@ -10,6 +10,13 @@ extension FactLog {
 
     package func isNearLimit(_ bytesMax: Int = FactLog.bytesMax) -> Bool { byteCount > bytesMax / 8 * 7 }
 
+    /// Warns well before `compacted` deletes facts at the size limit; nil if there is enough room.
+    package func shortage(bytesMax: Int = FactLog.bytesMax) -> String? {
+        guard byteCount > bytesMax / 4 * 3 else { return nil }
+        return "they fill \(100 * byteCount / bytesMax) % of \(bytesMax >> 20) MiB, and at 87 % the oldest changes of "
+            + "hosts are deleted, and then those of labels; a shorter history.retention makes room"
+    }
+
     /// Removes duplicates, and what only the times before the horizon need. If the rest is near the limit, old facts
     /// of hosts go first, because bills do not depend on them.
     package func compacted(horizon: Int64, now: Int64, bytesMax: Int = FactLog.bytesMax) -> FactLog {

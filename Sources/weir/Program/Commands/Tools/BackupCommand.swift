@@ -23,18 +23,26 @@ struct BackupCommand {
         defer { output.discardIfUnfinished() }
         let path: String = "/backup?samples=\(settings.backupSamples)&allowGaps=\(settings.backupAllowsGaps)"
         let state: Mutex<(decoder: BackupDecoder, failure: (any Error)?)> = Mutex((BackupDecoder(), nil))
-        do {
-            let response: OutboundResponse = try await client.download(path) {
-                bytes in
-                state.withLock { state in
-                    do {
-                        try state.decoder.check(bytes)
-                        try output.write(bytes)
-                    } catch {
-                        state.failure = error
-                    }
-                    return state.failure == nil
+        let idle: IdleTimeout = IdleTimeout(.seconds(settings.backupIdleTimeout))
+        @Sendable func store(_ bytes: [UInt8]) -> Bool {
+            state.withLock { state in
+                do {
+                    try state.decoder.check(bytes)
+                    try output.write(bytes)
+                } catch {
+                    state.failure = error
                 }
+                return state.failure == nil
+            }
+        }
+        do {
+            let response: OutboundResponse? = try await idle.run {
+                try await client.download(path) { bytes in idle.receiving { store(bytes) } }
+            }
+            guard let response else {
+                let seconds: Int = Int(settings.backupIdleTimeout)
+                throw CommandError(
+                    "the backup is incomplete: \(settings.server) has sent nothing for \(seconds) seconds")
             }
             try Self.check(response, of: client)
         } catch {
@@ -75,6 +83,7 @@ private final class BackupOutput: Sendable {
             throw CommandError("\(path) is not a regular file; use - for standard output")
         }
         let partial: String = "\(path).partial-\(getpid())"
+        removeAtSignal(partial)
         do throws(SystemError) {
             file = try Descriptor(open(partial, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600))
         } catch {
