@@ -115,6 +115,16 @@ def test_a_cluster_loses_nothing(directory):
         check("and says why", "in use by another worker" in twin.errors[-1], twin.errors)
 
 
+def test_unnamed_workers_have_distinct_and_lasting_names(directory):
+    persistent = [["--history-dir", directory / name] for name in "ab"]
+    with DefaultCluster(directory, "--shards", 8) as cluster:
+        workers = [cluster.add_worker(*options) for options in persistent + [["--history-disk-max", 0]] * 2]
+        equal("different names", len({node.name for node in workers}), len(workers))
+    with DefaultCluster(directory) as cluster:
+        restarted = [cluster.add_worker(*options) for options in persistent]
+        equal("the names after a restart", [node.name for node in restarted], [node.name for node in workers[:2]])
+
+
 def test_named_clusters_share_nothing(directory):
     homes = {"weir": directory / "weir", "lab": directory / "weir/clusters/lab"}
     with contextlib.ExitStack() as ends:

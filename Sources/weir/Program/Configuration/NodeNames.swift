@@ -9,10 +9,16 @@ func nodeName(_ settings: Settings, port: Int) -> String { settings.name ?? "\(m
 /// restart, but the worker's directory does.
 func workerName(_ settings: Settings, port: Int) -> String {
     let hasRandomPort: Bool = settings.clusterPort ?? 0 == 0
-    guard settings.name == nil, hasRandomPort, let path = dataDirectory(settings) ?? historyDirectory(settings) else {
+    guard settings.name == nil, hasRandomPort, let path = exclusiveDirectory(settings) else {
         return nodeName(settings, port: port)
     }
     return "\(machineName())-\(String(digest(ofDirectory: path), radix: 16))"
+}
+
+/// The directory that no other worker can use. Workers that store nothing in their data directory may share it.
+private func exclusiveDirectory(_ settings: Settings) -> String? {
+    guard historyMemory(settings) > 0, historyDirectory(settings) != nil else { return nil }
+    return settings.historyDir ?? dataDirectory(settings)
 }
 
 /// FNV-1a. The inode tells apart the volumes of containers that have the same host name and path.
