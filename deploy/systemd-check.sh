@@ -18,6 +18,7 @@ packages=systemd,systemd-sysv,dbus,ca-certificates,curl,procps,rpm,libc-ares2,li
 work=$(mktemp -d)
 root=$work/machine
 cp -a "$1" "$root"
+echo "127.0.0.1 localhost" >"$root/etc/hosts"
 cp "$2" "$root/opt/old.deb"
 cp "$3" "$root/opt/new.deb"
 cp "$4" "$root/opt/new.rpm"
