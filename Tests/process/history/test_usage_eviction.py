@@ -5,18 +5,19 @@ import random
 import pytest
 from weirtest import *
 
+from history.test_directory import send
 from history.test_flows import START, incompressible, replayed, totals
 from history.test_usage import HOUR
 
 AGENTS, PORTS, HOURS, SLOTS_PER_HOUR = 10, 100, 12, 12
 
 
-def traffic():
+def traffic(hours=HOURS):
     """Random rates, whose usage takes half of 1M, and samples that take more. Also returns the counters of one port."""
     noise, sample = random.Random(1), incompressible(1000)
     received, sent = [0] * AGENTS * PORTS, [0] * AGENTS * PORTS
     datagrams, counted = [], []
-    for slot in range(HOURS * SLOTS_PER_HOUR + 1):
+    for slot in range(hours * SLOTS_PER_HOUR + 1):
         for agent in range(AGENTS):
             samples = [sample(slot + 1)]
             for port in range(agent * PORTS, (agent + 1) * PORTS):
@@ -53,3 +54,21 @@ def test_a_full_directory_retains_the_bills(directory, memory_directory):
     with serving("--sflow-port", "0", *options[:2]) as server:
         metric = 'sflow_history_storage_up{storage="usage"} 1'
         wait_until("a larger limit ends it", lambda: metric in server.get("/prometheus/analyzer/txt").text, 20)
+
+
+def test_a_lower_limit_deletes_no_bills(directory, memory_directory):
+    hours, options = 28, ["--history-dir", memory_directory]
+    datagrams, counted = traffic(hours)
+    with replayed(capture(directory / "a.pcap", datagrams), *options) as server:
+        equal("it stops", server.terminate(60), 0)
+    before = sum(path.stat().st_size for path in memory_directory.glob("*.segment"))
+    start, end = START + 1000 * HOUR, START + 1000 * (HOUR + 3600 * (hours - 1))
+    with serving("--sflow-port", "0", *options, "--history-disk-max", "1M") as server:
+        send(server, 1, 1)
+        wait_until("the directory shrinks", lambda: server.json("/history/json")["diskBytes"] < before / 2, 40)
+        [row] = server.json(f"/history/usage/ALL/json?ifindex=1&from={start}&to={end}")["rows"]
+        volume = counted[(hours - 1) * SLOTS_PER_HOUR] - counted[0]
+        equal("the bill is complete", (row["in"]["bytes"], row["coverage"]), pytest.approx((volume, 1), rel=1e-3))
+        for state in '{storage="usage"} 0', '{storage="facts"} 1':
+            metric = f"sflow_history_storage_up{state}"
+            wait_until(metric, lambda metric=metric: metric in server.get("/prometheus/analyzer/txt").text, 20)
