@@ -42,3 +42,20 @@ def test_all_workers_were_replaced(directory):
         worker.kill()
         cluster.add_worker("worker", "--history-dir", directory / "original")
         wait_until("the history is back", lambda: attempt("backup", backup, *at(cluster.front)).returncode == 0, 60)
+
+
+def test_a_worker_has_received_no_datagram(directory):
+    sent, names, options = traffic().sent, ["worker-1", "worker-2"], ["--shards", 8, "--min-workers", 2]
+    with clustered(workers=0, options=options) as cluster:
+        for name in names:
+            cluster.add_worker(name, "--history-dir", directory / name)
+        wait_settled(cluster, 2)
+        feed(cluster, directory, [one for one in sent if one[1] == sent[0][1]])
+        succeed("backup", directory / "backup", *at(cluster.front))
+    with clustered(workers=0, options=options) as copy:
+        for name in names:
+            succeed("restore", directory / "backup", "--worker", name, "--history-dir", directory / "new" / name)
+            copy.add_worker(name, "--history-dir", directory / "new" / name)
+        wait_settled(copy, 2)
+        done = attempt("backup", directory / "backup", *at(copy.front))
+        check("the copy has all shards", done.returncode == 0 and b"usage from 2023-" in done.stderr, done)
