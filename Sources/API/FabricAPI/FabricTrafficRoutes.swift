@@ -41,7 +41,7 @@ package struct FabricTrafficRoutes: Sendable {
         self.indent = indent
     }
 
-    package var routes: [Route] { [ecmp, drops, path] }
+    package var routes: [Route] { [ecmp] + [drops, path].map { $0.joiningFacts(of: resolver.labels) } }
 
     private func response(_ value: JSONValue) -> HTTPResponse { .json(indent: indent) { $0.value(value) } }
 
@@ -154,7 +154,7 @@ package struct FabricTrafficRoutes: Sendable {
                 "Weir extension. The switches that sampled the selected traffic, in order, with its rate and drops "
                 + "at each. Switches on different ECMP branches have the same `hop`. Requires `source`, `destination` "
                 + "or `filter`, and the history.",
-            queryParameters: Self.selection + Self.interval(seconds: 30) + [Self.maxBranches],
+            queryParameters: Self.selection + Self.interval(seconds: 30) + [Self.maxBranches, .labelTime],
             answer: .object,
             problems: [400: "invalid parameter"]
         ) { request in

@@ -42,7 +42,9 @@ package struct HostRoutes: Sendable {
 
     private static let addressesMax = 500, matchesMax = 1_000, locationsMax = 100
 
-    package var routes: [Route] { [location.convertingHistoryErrors, names, verdict.convertingHistoryErrors] }
+    package var routes: [Route] {
+        [location.convertingHistoryErrors, names, verdict.convertingHistoryErrors.joiningFacts(of: labels)]
+    }
 
     private var location: Route {
         Route(
@@ -214,7 +216,7 @@ package struct HostRoutes: Sendable {
                 Route.Parameter(
                     "filter", "A filter as in flow definitions. Its addresses and ports are swapped for `reverse`.",
                     example: "ipprotocol=tcp"),
-                Route.Parameter.match, FabricTrafficRoutes.maxBranches,
+                Route.Parameter.match, FabricTrafficRoutes.maxBranches, .labelTime,
             ] + FabricTrafficRoutes.interval(seconds: 60),
             answer: .object, problems: [400: "invalid parameter", 404: "unknown host name"]
         ) { request in

@@ -172,6 +172,22 @@ def test_rules_and_a_restart(directory):
         equal("the present does not", packets(server, query, "sum"), {})
 
 
+def test_paths_have_the_labels_of_their_time(directory):
+    rule = {"switches": ["*"], "labels": {"tenant": "red"}}
+    with replayed(two_sites(directory)) as server:
+        put(server, "/label/all/json", rule)
+        put(server, "/label/all/json", rule | {"labels": {"tenant": "blue"}})
+
+        def hops(tenant, more=""):
+            query = f"source=10.1.0.1&destination=10.2.0.1&filter=label:agent:tenant={tenant}&from=-2m&to=-3s{more}"
+            path, verdict = (server.json(f"/fabric/{route}/json?{query}") for route in ("path", "verdict"))
+            return len(path["hops"]), len(verdict["forward"]["hops"])
+
+        wait_equal("today's labels on request", lambda: hops("blue", "&labels=current"), (5, 5), 30)
+        equal("the earlier tenant retains its path", hops("red"), (5, 5))
+        equal("the later one does not gain it", hops("blue"), (0, 0))
+
+
 def test_usage_by_label(directory):
     """The members of the LAG 3 take turns at 8 Mbit/s, and the port 4 has 16."""
     net, start = Network(), -CAPTURE_START % 3600
