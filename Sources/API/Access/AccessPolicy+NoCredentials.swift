@@ -37,13 +37,21 @@ extension AccessPolicy {
         return ProxyDetection.evidence(in: request)
     }
 
-    /// Another port of localhost is another site here, although browsers call it `same-site`.
     private func isFromOtherSite(_ request: HTTPRequest) -> Bool {
-        if let origin = request.headers["origin"]?.lowercased() {
-            if origin == configuration.allowedOrigin?.lowercased() { return false }
-            if PageGuard.parts(of: origin).authority != request.headers["host"]?.lowercased() { return true }
-        }
+        if isMarkedAsForeign(request) { return true }
+        guard let origin = request.headers["origin"]?.lowercased(), !isFromAllowedOrigin(request) else { return false }
+        return PageGuard.parts(of: origin).authority != request.headers["host"]?.lowercased()
+    }
+
+    /// Another port or a sibling domain is another site here, although browsers call it `same-site`.
+    func isMarkedAsForeign(_ request: HTTPRequest) -> Bool {
+        guard !isFromAllowedOrigin(request) else { return false }
         return ["cross-site", "same-site"].contains(request.headers["sec-fetch-site"])
+    }
+
+    private func isFromAllowedOrigin(_ request: HTTPRequest) -> Bool {
+        guard let origin = request.headers["origin"] else { return false }
+        return origin.lowercased() == configuration.allowedOrigin?.lowercased()
     }
 
     /// A link may open a page, but a frame may not: the site around it could trick the user into clicking.

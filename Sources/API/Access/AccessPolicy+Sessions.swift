@@ -32,7 +32,7 @@ extension AccessPolicy {
 
     func sessionUser(of request: HTTPRequest, for route: Route) async -> Credential? {
         // Links from other sites may open pages, but not the routes of applications, some of which act on a GET.
-        guard route.isPage || request.headers["sec-fetch-site"] != "cross-site" else { return nil }
+        guard route.isPage || !isMarkedAsForeign(request) else { return nil }
         let cookies: [String] = SessionCookie.values(in: request.headers)
         guard !cookies.isEmpty else { return nil }
         if let user = cookies.compactMap(validUser(of:)).first { return user }

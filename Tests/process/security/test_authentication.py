@@ -158,9 +158,8 @@ def test_credentials_and_reload(directory):
 
         token, session = add_token(file, "tool", "read"), cookie_of(log_in(server, "bob"))
         equal("a new token and a session work at once", [status(bearer(token)), status(session)], [200, 200])
-        equal(
-            "another site cannot use the session for the API", status(session | {"Sec-Fetch-Site": "cross-site"}), 401
-        )
+        for site in ("cross-site", "same-site"):
+            equal(f"a {site} page cannot use the session for the API", status(session | {"Sec-Fetch-Site": site}), 401)
         add_user(file, "bob", "write", "another password")
         equal("a new password ends the old one and its sessions", [status(basic("bob")), status(session)], [401, 401])
         file.write_text(
