@@ -344,7 +344,8 @@ let package = Package(
             "Services/RecordStorage", ["Bytes", "Clocks", "ClusterStore", "DataFiles", "JSON", "Supervision", logging],
             common + requests),
         module(
-            "Services/Backup", ["ClusterLeadership", "CZlib", "DataFiles", "History", "JSON", "Supervision"], common + requests),
+            "Services/Backup", ["ClusterLeadership", "CZlib", "DataFiles", "History", "HistoryStorage", "JSON", "Supervision"],
+            common + requests),
         module(
             "Services/NetBox",
             [

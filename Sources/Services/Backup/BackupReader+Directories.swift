@@ -2,6 +2,7 @@
 
 package import ClusterLeadership
 internal import DataFiles
+internal import HistoryStorage
 internal import Supervision
 
 package struct RestoreOptions {
@@ -94,7 +95,7 @@ extension BackupReader {
         -> [Int: RestoredDirectory]
     {
         let histories: [Int: RestoredDirectory] = try paths.mapValues {
-            try RestoredDirectory(path: $0, mayReplace: options.mayReplace) { _ in true }
+            try RestoredDirectory(path: $0, mayReplace: options.mayReplace, isReplaced: HistoryFileNames.contains)
         }
         var space: FreeSpace = others
         for (number, history) in histories {

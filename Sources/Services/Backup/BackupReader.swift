@@ -42,6 +42,8 @@ package final class BackupReader {
         return sizes
     }
 
+    package func verify() throws { try forEachFrame { _ in } }
+
     /// Returns only if the backup is complete. Call it once.
     func forEachFrame(_ body: (BackupFrame) throws -> Void) throws {
         try firstFrames.forEach(body)

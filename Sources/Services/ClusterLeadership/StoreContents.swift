@@ -52,12 +52,10 @@ package struct StoreContents: Sendable {
         }
     }
 
-    /// Writes as the store's leader, which excludes running coordinators.
-    package func restore(to store: ReservingStore, _ restore: Restore, logger: Logger) async throws {
-        for (key, value) in values where !Self.isCopied(key) || value.count > store.valueBytesMax {
-            throw StoreFault(.rejected, "the backup's value \(key) is reserved, or too large for \(store.title)")
-        }
-        _ = try definitions.map { try DefinitionDocument(text: $0, sizeMax: $0.count) }
+    /// Runs `body` as the leader of a store that may be restored, which excludes running coordinators.
+    package static func leading<Result>(
+        _ store: ReservingStore, for restore: Restore, _ body: () async throws -> Result
+    ) async throws -> Result {
         let former: [String] = try await store.keys(withPrefix: "").filter { !Self.internalKeys.contains($0) }
         guard restore.mayReplace || former.isEmpty else {
             throw StoreFault(.rejected, "\(store.title) has data already; add --replace to delete it")
@@ -72,11 +70,16 @@ package struct StoreContents: Sendable {
             elected.finish()
         }
         defer { [campaign, timeout].forEach { $0.cancel() } }
-        for await _ in leads { return try await write(to: store, restore, logger: logger) }
+        for await _ in leads { return try await body() }
         throw StoreFault(.rejected, "\(store.title) is in use; stop all coordinators first")
     }
 
-    private func write(to target: ReservingStore, _ restore: Restore, logger: Logger) async throws {
+    /// Call it only within `leading`.
+    package func write(to target: ReservingStore, _ restore: Restore, logger: Logger) async throws {
+        for (key, value) in values where !Self.isCopied(key) || value.count > target.valueBytesMax {
+            throw StoreFault(.rejected, "the backup's value \(key) is reserved, or too large for \(target.title)")
+        }
+        _ = try definitions.map { try DefinitionDocument(text: $0, sizeMax: $0.count) }
         let store: any ClusterStore = target.usingReserve
         // No coordinator starts with this version, so none can use the half of a backup.
         try await store.overwrite(FormatVersion.name, with: FormatVersion.interruptedRestore)

@@ -9,7 +9,7 @@ from history.test_cluster import wait_settled
 from weirtest import Rest, check, default_state, equal, wait_equal
 from weirtest.clusters import Cluster, Node
 
-from backup.support import at, fail, succeed
+from backup.support import at, fail, files, succeed
 
 pytestmark = pytest.mark.timeout(200)
 CREDENTIALS = ["admin-password", "read-token"]
@@ -31,7 +31,7 @@ def default_cluster():
         for _ in range(2):
             cluster.workers.append(Node("worker", *cluster.addresses))
         wait_settled(cluster, 2)
-        yield cluster.front
+        yield cluster
 
 
 def credentials(base):
@@ -42,7 +42,8 @@ def test_restore(directory, monkeypatch):
     original, copy, backup = directory / "original", directory / "copy", directory / "backup"
     monkeypatch.chdir(directory)
     os.environ.update(default_state(original))
-    with default_cluster() as front:
+    with default_cluster() as cluster:
+        front = cluster.front
         put(front, "/flow/pairs/json", keys="ipsource", value="bytes")
         wait_equal("it has credentials", lambda: len(credentials(original)), 2)
         succeed("backup", backup, *at(front))
@@ -53,7 +54,12 @@ def test_restore(directory, monkeypatch):
     check("are private", all((copy / "weir/coordinator" / name).stat().st_mode & 0o077 == 0 for name in CREDENTIALS))
     equal("the histories", sorted(path.parts[-3] for path in copy.glob("weir/workers/*/history/index")), ["1", "2"])
     fail("--replace", "restore", backup)
-    with default_cluster() as front:
+    with default_cluster() as cluster:
+        front = cluster.front
         wait_equal("the definitions", lambda: list(front.json("/flow/json")), ["pairs"])
         wait_equal("the password applies", lambda: any("with the password in" in line for line in front.errors), True)
-        fail("stop Weir first", "restore", backup, "--replace")
+        for worker in cluster.workers:
+            worker.kill()
+        before = files(copy / "weir/workers")
+        fail("stop all coordinators first", "restore", backup, "--replace", "--discard-history")
+        check("a refused restore discards no history", files(copy / "weir/workers") == before)

@@ -58,6 +58,9 @@ def test_invalid_backups(directory):
         check("a file is checked first", not (target / "new").exists(), contents)
         fail(cause, "restore", "-", "--data-dir", target / "data", "--replace", stdin=contents)
         equal("a pipe changes nothing", files(target), existing)
+        fail(cause, "restore", "-", "--check", stdin=contents)
+    succeed("restore", "-", "--check", stdin=VALID)
+    fail("No such file", "restore", directory / "absent", "--check")
 
 
 def test_existing_data(directory):
@@ -77,11 +80,22 @@ def test_existing_data(directory):
 
 def test_discarding_the_history(directory):
     (directory / "history/replaced-1").mkdir(parents=True)
-    for name in "1.segment", "replaced-1/1.segment":
+    for name in "1.segment", "index.backup", "replaced-1/1.segment", "weir.backup", "2027.notes":
         (directory / "history" / name).write_text("former")
     fail("--replace", "restore", "-", "--data-dir", directory, "--discard-history", stdin=VALID)
     succeed("restore", "-", "--data-dir", directory, "--replace", "--discard-history", stdin=VALID)
-    equal("it is gone", list(files(directory / "history")), ["format-version"])
+    equal(
+        "only the history is gone",
+        sorted(files(directory / "history")),
+        ["2027.notes", "format-version", "weir.backup"],
+    )
+
+
+def test_a_store_in_the_working_directory_is_not_replaced_by_a_drill(directory, monkeypatch):
+    monkeypatch.chdir(directory)
+    (directory / "weir-cluster").mkdir()
+    fail("--store", "restore", "-", "--data-dir", directory / "drill", "--replace", stdin=framed(shards=4, replicas=1))
+    equal("nothing has changed", files(directory), {})
 
 
 def test_an_interrupted_restore_prevents_the_start(directory):

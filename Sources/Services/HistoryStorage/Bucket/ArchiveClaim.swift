@@ -11,7 +11,7 @@ struct ArchiveClaim {
     /// Those of the index that was to be uploaded.
     private(set) var serial = 0, nextNumber = 0
 
-    private static let fileName = "archive"
+    static let fileName = "archive"
 
     init() {}
 

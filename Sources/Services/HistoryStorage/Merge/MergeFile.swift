@@ -11,7 +11,7 @@ final class MergeFile: MergeScratch, Sendable {
     private let freeBytesMin: Int
     private let output: Descriptor, input: Descriptor
 
-    private static let prefix = "merging-"
+    static let prefix = "merging-"
 
     static func removeAll(in directory: DataDirectory) {
         for name in fileNames(in: directory.path) where name.hasPrefix(prefix) { try? directory.remove(name) }

@@ -39,11 +39,12 @@ private func clusterDirectory(_ settings: Settings) -> String? {
     return stateDirectory().map { name == defaultClusterName ? $0 : "\($0)/clusters/\(name)" }
 }
 
+/// Releases up to 0.7 had their default store in the working directory.
+let localStore: String = "weir-cluster"
+
 func storeAddress(_ settings: Settings) throws -> StoreAddress {
     if let text = settings.store { return try StoreAddress(text) }
-    // Releases up to 0.7 had their default store in the working directory.
-    let local: String = "weir-cluster"
-    guard access(local, F_OK) != 0, let data = dataDirectory(settings) else { return .file(directory: local) }
+    guard access(localStore, F_OK) != 0, let data = dataDirectory(settings) else { return .file(directory: localStore) }
     return .file(directory: data + "/cluster")
 }
 

@@ -56,7 +56,8 @@ struct CheckCommand {
         case .user, .token:
             if settings.usersFile == nil { _ = try ServerClient(settings) }
             if let path = settings.usersFile, settings.credentialAction != .add { _ = try UsersFile.read(path: path) }
-        case .dns, .backup, .restore, .promote: break
+        case .restore: try RestoreCommand(settings: settings).check()
+        case .dns, .backup, .promote: break
         }
     }
 

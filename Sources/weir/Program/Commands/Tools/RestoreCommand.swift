@@ -22,6 +22,9 @@ struct RestoreCommand {
         }
     }
 
+    /// Reads all of the backup, and changes nothing.
+    func check() throws { try BackupReader(try input()).verify() }
+
     private var options: RestoreOptions {
         RestoreOptions(mayReplace: settings.restoreReplace, discardsHistory: settings.restoreDiscardsHistory)
     }
@@ -65,6 +68,10 @@ struct RestoreCommand {
                 "the backup is of \(manifest.summary). Restore its store with --store, and the history of each "
                     + "worker with --worker NAME --data-dir DIR")
         }
+        if settings.store == nil, settings.dataDir != nil, FileIdentity(path: localStore) != nil {
+            throw CommandError(
+                "./\(localStore) may be the store of another cluster; name the one to restore with --store")
+        }
         let coordinator: Settings = settings.with(dataDirectory: data ?? noDirectory)
         var paths: ClusterDirectories = ClusterDirectories()
         if case .file(let path) = try storeAddress(coordinator) { paths.store = path }
@@ -79,14 +86,15 @@ struct RestoreCommand {
             map: ShardMap(epoch: 1, shardCount: cluster.shardCount, replicas: cluster.replicas),
             mayReplace: settings.restoreReplace,
             isPromoted: settings.restorePromote)
-        var title: String = ""
-        let folders: [String] = try await backup.restoreCluster(to: paths, options) { contents in
-            let store: ReservingStore = ReservingStore(try clusterStore(coordinator), logger: logger)
-            try await contents.restore(to: store, restore, logger: logger)
-            await store.close()
-            title = store.title
+        let store: ReservingStore = ReservingStore(try clusterStore(coordinator), logger: logger)
+        // The store may refuse, so it is taken before any history is discarded.
+        let folders: [String] = try await StoreContents.leading(store, for: restore) { [paths] in
+            try await backup.restoreCluster(to: paths, options) {
+                try await $0.write(to: store, restore, logger: logger)
+            }
         }
-        report("the store of a cluster at \(manifest.created)", in: title, movedTo: folders)
+        await store.close()
+        report("the store of a cluster at \(manifest.created)", in: store.title, movedTo: folders)
         report(paths, of: manifest)
         reportPromotion()
     }
