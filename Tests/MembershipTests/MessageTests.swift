@@ -59,6 +59,10 @@ import Wire
         heartbeat.warnings = ["a certificate has expired"]
         heartbeat.short.lacking = [3: ShardSet([1, 70]), .max: ShardSet([2])]
         heartbeat.short.lately = ShardSet([70])
+        heartbeat.workerLinks = [3: .current, 4: .slow]
+        heartbeat.ingestLinks = [5: IngestLink(name: "ingest-1", state: .cut)]
+        var dataPath = DataPathOrder()
+        (dataPath.ingestNodes, dataPath.reportedShards) = (heartbeat.ingestLinks, ShardSet([2]))
         let reports: [MemberReport] = [
             .join(join), .heartbeat(heartbeat), .outbox(number: 9, EncodedMessage(1)), .ingestNodes([5: "ingest-1"]),
             .listener(SFlowListener(addresses: [], port: 6343)),
@@ -68,7 +72,7 @@ import Wire
             .welcome(terms), .map(Self.map()), .definitions(version: 3, document: [123, 125]), .taken(number: 8), .released,
             .tenantPorts(EncodedMessage(0)), .deviceNames(EncodedMessage(0)), .outbound(isAllowed: false),
             .identity(ClusterIdentity(id: .random(), name: "weir")),
-            .heard(number: 7), .refused("a worker of that name is here"),
+            .heard(number: 7), .refused("a worker of that name is here"), .dataPath(dataPath),
         ]
         for bytes in reports.map(\.wireBytes) {
             #expect(try MemberReport(wireBytes: bytes).wireBytes == bytes)

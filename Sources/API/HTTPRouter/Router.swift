@@ -47,7 +47,8 @@ package struct Router: HTTPResponder {
             response.headers.add("access-control-allow-origin", allowedOrigin)
             // Without this, scripts of other sites could not see that an answer is partial.
             response.headers.add(
-                "access-control-expose-headers", "weir-shards, weir-warming, weir-wrong-clocks, weir-dropped, weir-count, warning")
+                "access-control-expose-headers",
+                "weir-shards, weir-warming, weir-missing-ingest, weir-wrong-clocks, weir-dropped, weir-count, warning")
         }
         if logsRequests {
             logger.info(

@@ -305,7 +305,7 @@ package final class MemberLink: Sendable {
                 case .heard(let number):
                     for waiting in state.withLock({ $0.takeWaiting(heard: number) }) { waiting.resume() }
                 case .identity(let identity): peers.identity.update { $0.follow(identity) }
-                case .welcome, .map, .definitions, .settled, .released, .refused, .tenantPorts, .deviceNames, .outbound:
+                case .welcome, .map, .definitions, .settled, .released, .refused, .tenantPorts, .deviceNames, .outbound, .dataPath:
                     await duties.follow(order)
                     progress.notify()
                     beat()

@@ -43,6 +43,8 @@ package enum ClusterPath {
     package static let nameField = "weir-name", incarnationField = "weir-incarnation"
     /// Header field of a worker's answers when it has dropped something to save memory.
     package static let droppedField = "weir-dropped"
+    /// Header field of a worker's responses: the number of ingest nodes of which it may lack datagrams.
+    package static let missingIngestField = "weir-missing-ingest"
 }
 
 extension MessageStream {

@@ -99,6 +99,10 @@ package struct Heartbeat: Hashable, Sendable {
     package var settledEpoch: UInt64 = 0
     /// Set by ingest nodes: copies of shards that did not receive all datagrams.
     package var short = ShortReport()
+    /// Set by ingest nodes that receive live sFlow: the links to all workers of their map, by incarnation.
+    package var workerLinks: [UInt64: LinkState] = [:]
+    /// Set by workers: the links from the ingest nodes that they expect, by incarnation.
+    package var ingestLinks: [UInt64: IngestLink] = [:]
     /// Set by workers: shards that were moving here by the map of `epoch` and have arrived.
     package var filled = ShardSet()
     /// Set by workers now and then: recent load of the shards that they answer for. Unit: samples per second.
@@ -242,6 +246,8 @@ extension Heartbeat: WireCodable {
         writer.write(sourceTime)
         writer.write(settledEpoch)
         writer.write(short)
+        writer.write(workerLinks)
+        writer.write(ingestLinks)
         writer.write(filled)
         writer.write(shardLoads)
         writer.write(isDraining)
@@ -258,12 +264,15 @@ extension Heartbeat: WireCodable {
         sourceTime = try reader.value()
         settledEpoch = try reader.value()
         short = try reader.value()
+        workerLinks = try reader.value()
+        ingestLinks = try reader.value()
         filled = try reader.value()
         shardLoads = try reader.value()
         isDraining = try reader.value()
         error = try reader.value()
         warnings = try reader.value()
         guard (0...Heartbeat.lagMaximum).contains(lagMilliseconds) else { throw reader.fault(.badValue) }
+        guard max(workerLinks.count, ingestLinks.count) <= ClusterLimits.membersMax else { throw reader.fault(.badValue) }
     }
 }
 

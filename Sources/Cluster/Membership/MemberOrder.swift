@@ -26,6 +26,8 @@ package enum MemberOrder: Sendable {
     case identity(ClusterIdentity)
     /// For workers: whether they may write to the bucket, which those of a copy must not until it is promoted.
     case outbound(isAllowed: Bool)
+    /// For workers; sent when it has changed.
+    case dataPath(DataPathOrder)
 }
 
 extension MemberOrder: WireCodable {
@@ -66,6 +68,9 @@ extension MemberOrder: WireCodable {
         case .outbound(let isAllowed):
             writer.write(byte: 23)
             writer.write(isAllowed)
+        case .dataPath(let order):
+            writer.write(byte: 30)
+            writer.write(order)
         }
     }
 
@@ -83,6 +88,7 @@ extension MemberOrder: WireCodable {
         case 21: self = .deviceNames(try reader.value())
         case 22: self = .identity(try reader.value())
         case 23: self = .outbound(isAllowed: try reader.value())
+        case 30: self = .dataPath(try reader.value())
         default: throw reader.fault(.badValue)
         }
     }

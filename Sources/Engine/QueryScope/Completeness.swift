@@ -19,6 +19,7 @@ package final class Completeness: Sendable {
 
     private let state = Mutex<Share?>(nil)
     private let drops = Mutex<[String: Dropped]>([:])
+    private let missingIngest = Atomic<Int>(0)
 
     package init() {}
 
@@ -33,6 +34,11 @@ package final class Completeness: Sendable {
             share = Share(answered: answered, all: all, warming: warming, wrongClocks: wrongClocks)
         }
     }
+
+    /// The highest number of ingest nodes of which a contributing worker may lack datagrams.
+    package var missingIngestNodes: Int { missingIngest.load(ordering: .relaxed) }
+
+    package func note(missingIngestNodes count: Int) { _ = missingIngest.max(count, ordering: .relaxed) }
 
     /// Numbers of agents and flows that the answer lacks because a process was short of memory, as a header has them;
     /// nil if there are none.

@@ -78,6 +78,9 @@ struct RemoteShardHost: ShardHost {
         if let dropped = stream.headers[ClusterPath.droppedField].flatMap(Dropped.init(text:)) {
             Completeness.current?.note(dropped, by: name)
         }
+        if let count = stream.headers[ClusterPath.missingIngestField].flatMap({ Int($0) }) {
+            Completeness.current?.note(missingIngestNodes: count)
+        }
         try await stream.send(Ask(epoch: epoch, shards: shards, instant: instant, question: question))
         return stream
     }

@@ -23,6 +23,12 @@ extension Route {
                 503, "only \(header) shards are available, but the request requires a complete result",
                 headers: ["weir-shards": header])
         }
+        let missingIngest = completeness.missingIngestNodes
+        if missingIngest > 0, requirement == "complete" || requirement == "warm" {
+            throw HTTPProblem(
+                503, "the datagrams of an ingest node do not reach the workers, but the request requires a complete result",
+                headers: ["weir-shards": header, "weir-missing-ingest": "\(missingIngest)"])
+        }
         if share.warming > 0, requirement == "warm" {
             throw HTTPProblem(
                 503,
@@ -34,6 +40,7 @@ extension Route {
         }
         response.headers.add("weir-shards", header)
         if share.warming > 0 { response.headers.add("weir-warming", "\(share.warming)") }
+        if missingIngest > 0 { response.headers.add("weir-missing-ingest", "\(missingIngest)") }
         if share.wrongClocks > 0 { response.headers.add("weir-wrong-clocks", "\(share.wrongClocks)") }
         if let dropped = completeness.droppedText { response.headers.add("weir-dropped", dropped) }
         return response

@@ -14,12 +14,15 @@ internal import Wire
 struct Answerer {
     let stream: MessageStream
     let running: RunningShards
+    /// The number of ingest nodes of which this worker may lack datagrams.
+    var missingIngestNodes = 0
     let logger: Logger
 
     /// Longest wait for a map that the coordinator already uses. Unit: milliseconds.
     private static let mapWaitMilliseconds = 1_000
 
     func answer() async throws {
+        if missingIngestNodes > 0 { stream.addResponseHeaders([ClusterPath.missingIngestField: "\(missingIngestNodes)"]) }
         if let dropped = running.pool.recentlyDropped { stream.accept(headers: [ClusterPath.droppedField: dropped.text]) }
         guard let ask: Ask = try await stream.receive() else { return }
         await waitForMap(ask.epoch)

@@ -53,6 +53,7 @@ package final class WorkerNode: Sendable {
     private let state = Mutex(State())
     private let readiness: Mutex<Readiness>
     private let welcome = ChangeSignal()
+    let sources = IngestSources()
 
     private struct State {
         var deviceNames: DeviceDirectory = [:]
@@ -73,8 +74,6 @@ package final class WorkerNode: Sendable {
         /// Loads for the next heartbeat.
         var loadsToTell: [UInt64: UInt64] = [:]
         var isCounting = false
-        /// An ingest node that has reconnected may have two streams for a moment.
-        var ingestStreams: [UInt64: (name: String, count: Int)] = [:]
     }
 
     /// - Parameter supervisor: gets the jobs that run beside the executors, when the worker has joined.
@@ -124,6 +123,7 @@ extension WorkerNode: MemberDuties {
         case .map(let map):
             guard let running else { return }
             for bytes in await running.adopt(map) { state.withLock { $0.link }?.report(bytes) }
+            if !map.workers.contains(where: { $0.incarnation == parts.incarnation }) { sources.expectNothing() }
             readiness.withLock { $0.note(map, at: .now) }
             state.withLock { $0.fetch }?.wakeUp()
         case .definitions(let version, let document): await adopt(version, document)
@@ -137,6 +137,7 @@ extension WorkerNode: MemberDuties {
                 return state.deviceNames
             }
             await running?.pool.setDeviceNames(names)
+        case .dataPath(let order): sources.follow(order.ingestNodes)
         case .outbound(let isAllowed): parts.outbound.set(isOpen: isAllowed)
         case .released: state.withLock { $0.isReleased = true }
         case .taken, .heard, .refused, .tenantPorts, .identity: break
@@ -188,17 +189,13 @@ extension WorkerNode: MemberDuties {
         }
     }
 
-    package var ingestNodes: ConnectedIngestNodes { state.withLock { $0.ingestStreams.mapValues(\.name) } }
+    package var ingestNodes: ConnectedIngestNodes { sources.connected }
 
     /// Includes an ingest node in `ingestNodes` while its stream is served.
     func withIngestNode(_ incarnation: UInt64, name: String, serve: () async throws -> Void) async rethrows {
         func count(_ change: Int) {
-            let link = state.withLock { state in
-                let count = (state.ingestStreams[incarnation]?.count ?? 0) + change
-                state.ingestStreams[incarnation] = count > 0 ? (name, count) : nil
-                return state.link
-            }
-            link?.beat()
+            sources.countStreams(change, of: incarnation, name: name)
+            state.withLock { $0.link }?.beat()
         }
         count(1)
         defer { count(-1) }
@@ -210,6 +207,7 @@ extension WorkerNode: MemberDuties {
         let running = self.running
         let waiting = running?.waiting(at: .now)
         if let running { count(running) }
+        heartbeat.ingestLinks = sources.reviewLinks()
         state.withLock { state in
             heartbeat.epoch = running?.epoch ?? 0
             heartbeat.definitionsVersion = state.definitionsVersion
