@@ -18,6 +18,8 @@ struct MapPlan {
         var filled: [Filled] = []
         /// Shards whose copies differ, and for each worker the shards whose data it received incompletely.
         var uneven = ShardSet(), lacking: [ShardSet] = []
+        /// For each worker, the shards for which the other owner is the better primary, whatever the placement prefers.
+        var unfit: [ShardSet] = []
 
         struct Filled: Hashable {
             var epoch: UInt64 = 0
@@ -82,6 +84,9 @@ struct MapPlan {
             .map(\.element)
         owners.primary = holders.first
         owners.replica = old.replicas > 1 ? holders.dropFirst().first : nil
+        if let primary = owners.primary, let replica = owners.replica, inputs.unfit[primary].contains(shard) {
+            (owners.primary, owners.replica) = (replica, primary)
+        }
         if let replica = owners.replica, inputs.isDraining[replica], wanted[shard].allSatisfy(holders.contains) { owners.replica = nil }
         return owners
     }

@@ -53,8 +53,10 @@ extension Membership {
             inputs.filled.append(.init(epoch: member?.heartbeat.epoch ?? 0, shards: member?.heartbeat.filled ?? ShardSet()))
         }
         let short = shortCopies(now: now)
-        inputs.uneven = short.shards.subtracting(short.lately)
+        inputs.uneven = short.shards.subtracting(short.lately).subtracting(shardsWithFaultyLinks(now: now))
         inputs.lacking = present.map { short.lacking[$0.incarnation] ?? ShardSet() }
+        let unfit = unfitPrimaries(now: now)
+        inputs.unfit = present.map { unfit[$0.incarnation] ?? ShardSet() }
         let candidates = Set(zip(inputs.present, inputs.isDraining).filter { !$1 }.map(\.0.name))
         if !map.hasHandovers,
             let better = balance.overrides(for: map, candidates: candidates, now: now)
@@ -82,7 +84,7 @@ extension Membership {
     /// count: older ones may include copies that were repaired since. Copies that missed a datagram just now are not repaired
     /// yet, whatever the map.
     package func shortCopies(now: Int64) -> ShortReport {
-        var report = ShortReport()
+        var report = dataPaths.short.report(now: now)
         for member in alive(.ingest, now: now) {
             report.lately = report.lately.union(member.heartbeat.short.lately)
             if member.heartbeat.epoch == map.epoch { report.add(member.heartbeat.short) }
@@ -93,7 +95,7 @@ extension Membership {
     /// Number of shards with an incomplete replica. A report under an older map stands until the ingest node has replaced it:
     /// otherwise each new map would show all replicas as complete for a moment.
     package func shortShardCount(now: Int64) -> Int {
-        alive(.ingest, now: now).reduce(ShardSet()) { $0.union($1.heartbeat.short.shards) }.count
+        alive(.ingest, now: now).reduce(dataPaths.short.report(now: now).shards) { $0.union($1.heartbeat.short.shards) }.count
     }
 
     private func isReplaced(_ worker: ShardMap.Worker, _ now: Int64) -> Bool {

@@ -76,6 +76,7 @@ package struct Membership: Sendable {
     var placement = Placement()
     /// Moves shards from overloaded workers.
     var balance = Balance()
+    var dataPaths = DataPaths()
     /// The inputs for which the map was last found to need no change.
     var settledInputs: MapPlan.Inputs?
     package internal(set) var freeze: Freeze?
@@ -171,7 +172,7 @@ package struct Membership: Sendable {
     /// that leaves in order says to its end what it counted: its last reports may come after the map by which others have its shards.
     package func mayReport(_ name: String) -> Bool {
         guard let member = members[name] else { return false }
-        return map.workers.isEmpty || map.hasPrimaries(member.worker) || member.heartbeat.isDraining
+        return map.workers.isEmpty || map.hasCompleteShards(member.worker) || member.heartbeat.isDraining
     }
 
     /// The lowest version of the definitions that is active on all living workers. Workers that report an error do not count,

@@ -87,6 +87,12 @@ package struct ShardMap: Hashable, Sendable {
         return owners.contains { $0.primary == place }
     }
 
+    /// Whether the worker is the primary or the replica of any shard.
+    func hasCompleteShards(_ worker: Worker) -> Bool {
+        guard let place = place(of: worker) else { return false }
+        return owners.contains { $0.primary == place || $0.replica == place }
+    }
+
     /// Whether the worker receives datagrams of any shard.
     package func hasShards(_ worker: Worker) -> Bool {
         guard let place = place(of: worker) else { return false }

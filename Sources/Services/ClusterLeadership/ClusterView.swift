@@ -47,6 +47,7 @@ package struct ClusterSnapshot: Sendable {
     package let members: [Member]
     /// The names of the ingest nodes that are connected to a worker, whether or not they reach the leader.
     package let ingestNodesAtWorkers: Set<String>
+    package var dataPaths = DataPathStatus()
 }
 
 package final class ClusterView: Sendable {

@@ -19,6 +19,7 @@ final class MemberSession: Sendable {
     private struct Sent {
         var map: UInt64 = 0, settled: UInt64 = 0
         var identity: ClusterIdentity?
+        var dataPath: DataPathOrder?
     }
 
     init(connection: UInt64, role: MemberRole) {
@@ -31,7 +32,16 @@ final class MemberSession: Sendable {
 
     /// Sends a map unless it was sent before.
     func sendMap(_ map: ShardMap) {
-        if isNew(map.epoch, \.map) { queue.yield(.map(map)) }
+        guard isNew(map.epoch, \.map) else { return }
+        queue.yield(.map(map))
+        // A worker forgets its ingest nodes when a map lacks it.
+        sent.withLock { $0.dataPath = nil }
+    }
+
+    /// Sends the order unless it was sent before.
+    func sendDataPath(_ order: DataPathOrder) {
+        let isNew = sent.withLock { exchange(&$0.dataPath, with: order) != order }
+        if isNew { queue.yield(.dataPath(order)) }
     }
 
     /// Sends the leader's identity unless it was sent before.
