@@ -535,7 +535,8 @@ let package = Package(
         .testTarget(name: "WorkloadsTests", dependencies: ["Bytes", "SeededRandom", "Wire", "Workloads"], swiftSettings: common),
         .testTarget(name: "WireTests", dependencies: ["Bytes", "SeededRandom", "Wire"], swiftSettings: common),
         .testTarget(name: "DatagramsTests", dependencies: ["Bytes", "Clocks", "Datagrams"], swiftSettings: common),
-        .testTarget(name: "ClusterRPCTests", dependencies: ["ClusterRPC", "Membership", "Transport"], swiftSettings: common),
+        .testTarget(
+            name: "ClusterRPCTests", dependencies: ["ClusterRPC", "Membership", "ShardEngine", "Transport", "Wire"], swiftSettings: common),
         .testTarget(name: "MembershipTests", dependencies: ["Membership", "SeededRandom", "Wire"], swiftSettings: common),
         .testTarget(name: "CaptureTests", dependencies: ["Bytes", "Capture", "Simulator"], swiftSettings: common),
         .testTarget(

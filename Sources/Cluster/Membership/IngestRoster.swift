@@ -67,7 +67,9 @@ package struct IngestRoster: Sendable {
 
     /// For the heartbeat: what this worker observes itself.
     package func links(now: Int64) -> [UInt64: IngestLink] {
-        nodes.filter { !$1.hasStopped }.mapValues { IngestLink(name: $0.name, state: $0.isSilent(now) ? .cut : .current) }
+        nodes.filter { !$1.hasStopped }.mapValues {
+            IngestLink(name: $0.name, state: $0.isSilent(now) ? .cut : .current)
+        }
     }
 
     /// The number of nodes of which this worker may lack datagrams.

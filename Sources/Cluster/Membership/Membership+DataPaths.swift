@@ -10,8 +10,8 @@ package struct DataPathStatus: Sendable {
     package var primaries: Set<String> = []
     /// The names of the ingest nodes whose datagrams reach a worker.
     package var deliveringNodes: Set<String> = []
-    /// The names of the ingest nodes whose datagrams a primary lacks, whether or not they are still running.
-    package var missingNodes: Set<String> = []
+    /// The sorted names of the ingest nodes whose datagrams a primary lacks, whether or not they are still running.
+    package var missingNodes: [String] = []
 
     package init() {}
 }
@@ -25,13 +25,16 @@ extension Membership {
             for (ingest, name) in running {
                 // The ingest node knows best, because a worker cannot tell a backlog from current datagrams.
                 let reported = reportedState(from: ingest, named: name, to: worker, now: now)
-                guard let state = reported ?? worker.heartbeat.ingestLinks[ingest]?.state, state != .current else { continue }
+                guard let state = reported ?? worker.heartbeat.ingestLinks[ingest]?.state, state != .current else {
+                    continue
+                }
                 observed[DataPaths.Link(ingest: ingest, worker: worker.join.incarnation)] = DataPaths.Fault(
                     ingestNode: name, worker: worker.join.name, state: state, hasBacklog: reported != nil)
             }
         }
         for (ingest, name) in running where members[name].map({ isAlive($0, now) }) != true {
-            observed[DataPaths.Link(ingest: ingest, worker: nil)] = DataPaths.Fault(ingestNode: name, worker: nil, state: .cut)
+            observed[DataPaths.Link(ingest: ingest, worker: nil)] = DataPaths.Fault(
+                ingestNode: name, worker: nil, state: .cut)
         }
         let workers = mappedWorkers
         func isAwaited(_ link: DataPaths.Link) -> Bool {
@@ -46,7 +49,9 @@ extension Membership {
         let feeds = feeds(now: now)
         var orders: [String: DataPathOrder] = [:]
         for (shard, owners) in map.owners.enumerated() {
-            guard let primary = owners.primary, let replica = owners.replica, feeds[primary].lags(behind: feeds[replica]) else { continue }
+            guard let primary = owners.primary, let replica = owners.replica,
+                feeds[primary].lags(behind: feeds[replica])
+            else { continue }
             orders[map.workers[replica].name, default: DataPathOrder()].reportedShards.insert(shard)
         }
         let primaries = primaryNames
@@ -55,7 +60,9 @@ extension Membership {
             for (ingest, name) in running {
                 let reported = reportedState(from: ingest, named: name, to: worker, now: now)
                 // A new worker gets nothing until the ingest node has its map, which matters only once it serves queries.
-                let isDue = reported != nil || worker.heartbeat.ingestLinks[ingest] != nil || primaries.contains(worker.join.name)
+                let isDue =
+                    reported != nil || worker.heartbeat.ingestLinks[ingest] != nil
+                    || primaries.contains(worker.join.name)
                 if isDue { order.ingestNodes[ingest] = IngestLink(name: name, state: reported ?? .current) }
             }
             orders[worker.join.name] = order
@@ -65,12 +72,20 @@ extension Membership {
 
     package func dataPathStatus(now: Int64) -> DataPathStatus {
         var status = DataPathStatus()
-        status.faults = dataPaths.faults.values.ordered { ($0.ingestNode, $0.worker ?? "") < ($1.ingestNode, $1.worker ?? "") }
+        status.faults = dataPaths.faults.values.ordered {
+            ($0.ingestNode, $0.worker ?? "") < ($1.ingestNode, $1.worker ?? "")
+        }
         status.primaries = primaryNames
         status.deliveringNodes = Set(deliveringIngestNodes(now: now).values)
+        var missing = Set(
+            status.faults.filter { $0.isConfirmed && $0.worker.map(status.primaries.contains) == true }.map(
+                \.ingestNode))
+        let running = runningIngestNodes(now: now)
         for worker in upWorkers(now: now) where status.primaries.contains(worker.join.name) {
-            status.missingNodes.formUnion(worker.heartbeat.ingestLinks.values.filter { $0.state != .current }.map(\.name))
+            let silent = worker.heartbeat.ingestLinks.filter { $1.state != .current && running[$0] == nil }
+            missing.formUnion(silent.values.map(\.name))
         }
+        status.missingNodes = missing.ordered()
         return status
     }
 
@@ -83,7 +98,8 @@ extension Membership {
         let feeds = feeds(now: now)
         var unfit: [UInt64: ShardSet] = [:]
         for (shard, owners) in map.owners.enumerated() {
-            guard let primary = owners.primary.map({ feeds[$0] }), let replica = owners.replica.map({ feeds[$0] }) else { continue }
+            guard let primary = owners.primary.map({ feeds[$0] }), let replica = owners.replica.map({ feeds[$0] })
+            else { continue }
             let isDoubtful = replica.isHeldDown || !replica.isKnown || !primary.isKnown
             let isShort = reports.contains { $0.lacking[replica.incarnation]?.contains(shard) == true }
             if primary.lags(behind: replica) {
@@ -157,7 +173,8 @@ extension Membership {
     private func deliveringIngestNodes(now: Int64) -> [UInt64: String] {
         var nodes: [UInt64: String] = [:]
         for worker in upWorkers(now: now) {
-            for (ingest, link) in worker.heartbeat.ingestLinks where link.state == .current && worker.ingestNodes[ingest] != nil {
+            for (ingest, link) in worker.heartbeat.ingestLinks
+            where link.state == .current && worker.ingestNodes[ingest] != nil {
                 nodes[ingest] = link.name
             }
         }

@@ -209,12 +209,14 @@ package actor ClusterLeader {
         membership.forgetGone(now: monotonicNow)
         forgetGone()
         await renewIdentity()
+        membership.reviewDataPaths(now: monotonicNow)
         await renewMap()
         tellFreeze()
         logBlockedMoves()
         followMap()
         let settled = membership.settledEpoch(now: monotonicNow)
         for session in sessions.values where session.role == .worker { session.sendSettled(settled) }
+        for (name, order) in membership.dataPathOrders(now: monotonicNow) { sessions[name]?.sendDataPath(order) }
         for (name, member) in membership.members where membership.isReleased(member, now: monotonicNow) {
             sessions[name]?.release()
         }
@@ -367,6 +369,6 @@ package actor ClusterLeader {
                     forwarding: sessions[member.join.name]?.forwarding.withLock { $0 } ?? [],
                     aheadMilliseconds: clocks.aheadMilliseconds(of: member.join.name))
             },
-            ingestNodesAtWorkers: membership.ingestNodesAtWorkers(now: now))
+            ingestNodesAtWorkers: membership.ingestNodesAtWorkers(now: now), dataPaths: membership.dataPathStatus(now: now))
     }
 }

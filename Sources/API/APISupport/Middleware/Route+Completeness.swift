@@ -26,7 +26,8 @@ extension Route {
         let missingIngest = completeness.missingIngestNodes
         if missingIngest > 0, requirement == "complete" || requirement == "warm" {
             throw HTTPProblem(
-                503, "the datagrams of an ingest node do not reach the workers, but the request requires a complete result",
+                503,
+                "the datagrams of an ingest node do not reach the workers, but the request requires a complete result",
                 headers: ["weir-shards": header, "weir-missing-ingest": "\(missingIngest)"])
         }
         if share.warming > 0, requirement == "warm" {

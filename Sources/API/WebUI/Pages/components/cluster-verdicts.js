@@ -119,11 +119,11 @@ function furtherProblems(cluster, problems) {
     'collector_down:coordinators': inState(cluster.coordinators, 'gone').length > 0,
     'collector_down:workers': inState(cluster.members, 'gone').length > 0,
   };
-  return problems.filter(({ id }) => !isExplained[id]).map(({ severity, summary }) =>
+  return problems.filter(({ id }) => !isExplained[id]).map(({ id, severity, summary }) =>
     verdict(
       severity === 'critical' ? 'bad' : 'warn',
       `${summary}.`,
-      severity === 'critical'
+      severity === 'critical' || id === 'collector_down:links'
         ? 'Run weir doctor for a diagnosis.'
         : 'Restart or replace each failed node. If you have removed it on purpose, close the incident.',
     )

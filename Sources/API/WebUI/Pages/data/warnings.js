@@ -24,6 +24,9 @@ export function recordWarnings(signal, headers) {
     .map(([, text]) => text.replace(/\\(.)/g, '$1')).filter((text) =>
       !statedElsewhere.some((phrase) => text.includes(phrase))
     );
+  if (headers.has('weir-missing-ingest')) {
+    texts.push('figures may be too low, because the datagrams of an ingest node are missing');
+  }
   if (headers.has('weir-wrong-clocks')) texts.push('the clock of a node is wrong, so rates may be too');
   if (headers.has('weir-dropped')) texts.push('some agents or flows are missing, because a process is short of memory');
   addWarnings(signal, texts);
