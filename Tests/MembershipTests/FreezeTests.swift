@@ -7,12 +7,15 @@ import Testing
 @Suite struct FreezeTests {
     private static let millisecond: Int64 = 1_000_000
 
+    private static func worker(_ number: Int, isRestarted: Bool = false, epoch: UInt64 = 0) -> Join {
+        Join(role: .worker, name: "w\(number)", incarnation: UInt64(number + (isRestarted ? 200 : 100)), port: 1, epoch: epoch, version: "")
+    }
+
     /// Workers with one heartbeat per second, each at its own offset.
     private static func cluster(_ count: Int) throws -> Membership {
         var members = Membership(.init(shardCount: 64, replicas: 2, minWorkers: count), map: nil, now: 0)
         for number in 0..<count {
-            try members.join(
-                Join(role: .worker, name: "w\(number)", incarnation: 1, port: 1, epoch: 0, version: ""), host: "h", connection: 1, now: 0)
+            try members.join(worker(number), host: "h", connection: 1, now: 0)
         }
         let map = members.nextMap(now: 0)
         members.adopt(try #require(map))
@@ -67,9 +70,7 @@ import Testing
         let second = 1_000 * Self.millisecond
         var members = Membership(.init(shardCount: 64, replicas: 2, minWorkers: 5), map: map, now: 0)
         for number in 0..<3 {
-            try members.join(
-                Join(role: .worker, name: "w\(number)", incarnation: 1, port: 1, epoch: map.epoch, version: ""), host: "h", connection: 1,
-                now: 0)
+            try members.join(Self.worker(number, epoch: map.epoch), host: "h", connection: 1, now: 0)
         }
         #expect(members.absentWorkers(now: second).isEmpty, "they may still join")
         #expect(Self.pass(&members, from: 0, seconds: 20) == 0)
@@ -83,12 +84,11 @@ import Testing
         let map = try Self.cluster(7).map, second = 1_000 * Self.millisecond
         #expect(map.owners.contains { Set([$0.primary, $0.replica]) == [5, 6] })
         var members = Membership(.init(shardCount: 64, replicas: 2, minWorkers: 7), map: map, now: 0)
-        func join(_ number: Int, incarnation: UInt64 = 1, at now: Int64) throws {
-            let join = Join(role: .worker, name: "w\(number)", incarnation: incarnation, port: 1, epoch: map.epoch, version: "")
-            try members.join(join, host: "h", connection: 1, now: now)
+        func join(_ number: Int, isRestarted: Bool = false, at now: Int64) throws {
+            try members.join(Self.worker(number, isRestarted: isRestarted, epoch: map.epoch), host: "h", connection: 1, now: now)
         }
         for number in 0..<5 { try join(number, at: 0) }
-        if isFailedOneRestarted { try join(5, incarnation: 2, at: 0) }
+        if isFailedOneRestarted { try join(5, isRestarted: true, at: 0) }
         _ = Self.pass(&members, from: 0, seconds: 12)
         try join(isFailedOneRestarted ? 6 : 5, at: 12 * second)
         _ = Self.pass(&members, from: 12 * second, seconds: 5)
@@ -123,12 +123,11 @@ import Testing
         let now = 10_000 * Self.millisecond
         for number in 0..<4 {
             members.disconnected("w\(number)", connection: 1)
-            try members.join(
-                Join(role: .worker, name: "w\(number)", incarnation: 2, port: 1, epoch: 0, version: ""), host: "h", connection: 2, now: now)
+            try members.join(Self.worker(number, isRestarted: true), host: "h", connection: 2, now: now)
         }
         let next = members.nextMap(now: now)
         let map = try #require(next)
-        #expect(map.workers.allSatisfy { $0.incarnation == 2 })
+        #expect(map.workers.allSatisfy { $0.incarnation >= 200 })
         #expect(map.orphans.isEmpty && map.owners.allSatisfy { $0.lostIn == map.epoch })
     }
 

@@ -144,11 +144,13 @@ import Testing
         Self.hear(&members, ["a"], at: 2 * Self.second)
         Self.expectNoChange(&members, at: 4 * Self.second)
         #expect(members.isFrozen)
-        // One of them is back. If the other does not return, it has really gone.
-        Self.hear(&members, ["a", "b"], at: 4 * Self.second)
-        Self.expectNoChange(&members, at: 4 * Self.second)
-        Self.hear(&members, ["a", "b"], at: 7 * Self.second)
-        _ = try Self.next(&members, at: 7 * Self.second)
+        // One of them is back. If the other does not follow soon, it has really gone.
+        for time: Int64 in 4..<12 {
+            Self.hear(&members, ["a", "b"], at: time * Self.second)
+            Self.expectNoChange(&members, at: time * Self.second)
+        }
+        Self.hear(&members, ["a", "b"], at: 12 * Self.second)
+        _ = try Self.next(&members, at: 12 * Self.second)
         #expect(!members.isFrozen)
     }
 
@@ -160,7 +162,7 @@ import Testing
             try members.join(Self.join(name), host: "10.0.0.1", connection: 1, now: 2 * Self.second)
         }
         Self.expectNoChange(&members, at: 2 * Self.second)
-        Self.hear(&members, ["a", "b"], at: 7 * Self.second)
+        for time: Int64 in 3...7 { Self.hear(&members, ["a", "b"], at: time * Self.second) }
         let next = try Self.next(&members, at: 7 * Self.second)
         #expect(next.epoch == map.epoch + 1)
     }
@@ -242,7 +244,7 @@ import Testing
         Self.hear(&members, ["a", "b", "c"], at: Self.second, draining: ["c"])
         let begun = try Self.next(&members, at: Self.second)
         members.adopt(begun)
-        Self.hear(&members, ["a", "b"], at: 5 * Self.second)
+        for time: Int64 in 2...5 { Self.hear(&members, ["a", "b"], at: time * Self.second) }
         let after = try Self.next(&members, at: 5 * Self.second)
         for (old, new) in zip(begun.owners, after.owners) where old.incoming != nil {
             #expect(new.primary.map { after.workers[$0] } == old.incoming.map { begun.workers[$0] }, "it was fed already")

@@ -64,6 +64,8 @@ package final class MemberLink: Sendable {
         var isRejected = false
         /// The cluster's number of shards when this member first joined.
         var shardCount: Int?
+        /// The newest map that this member has followed.
+        var map: ShardMap?
         /// Wakes the sender on the current stream.
         var wake: AsyncStream<Void>.Continuation?
         var reports = ReportQueue()
@@ -211,6 +213,7 @@ package final class MemberLink: Sendable {
             let stream = try await openMemberStream(client)
             var join = configuration.join
             join.epoch = await duties.heartbeat().epoch
+            join.map = state.withLock { $0.map }
             try await stream.send(MemberReport.join(join))
             let (leaderIdentity, terms) = try await receiveGreeting(on: stream)
             guard isKnown(terms) else { return MemberLink.otherShards }
@@ -307,6 +310,7 @@ package final class MemberLink: Sendable {
                 case .identity(let identity): peers.identity.update { $0.follow(identity) }
                 case .welcome, .map, .definitions, .settled, .released, .refused, .tenantPorts, .deviceNames, .outbound, .dataPath:
                     await duties.follow(order)
+                    if case .map(let map) = order { state.withLock { if map.epoch > $0.map?.epoch ?? 0 { $0.map = map } } }
                     progress.notify()
                     beat()
                 }

@@ -11,6 +11,8 @@ struct MapPlan {
         var epochKnown: UInt64
         /// The map's overrides, or new ones.
         var overrides: [Int: String]
+        /// False while workers may still join a new leader. The placement is provisional until then.
+        var areLocationsKnown = true
         /// Workers that can own shards; the following arrays have the same order.
         var present: [ShardMap.Worker] = []
         var isDraining: [Bool] = []
@@ -42,9 +44,7 @@ struct MapPlan {
         let placeOfName = Dictionary(inputs.present.enumerated().map { ($1.name, $0) }, uniquingKeysWith: { first, _ in first })
         map.overrides = inputs.overrides.filter { name in placeOfName[name.value].map { !inputs.isDraining[$0] } ?? false }
         wanted = map.owners.indices.map { [overrides = map.overrides] shard in
-            let names = placement.names(for: shard)
-            let all = overrides[shard].map { name in [name] + names.filter { $0 != name } } ?? names
-            return all.prefix(names.count).compactMap { placeOfName[$0] }
+            placement.names(for: shard, override: overrides[shard]).compactMap { placeOfName[$0] }
         }
         let placeOfWorker = Dictionary(inputs.present.enumerated().map { ($1, $0) }, uniquingKeysWith: { first, _ in first })
         places = inputs.map.workers.map { placeOfWorker[$0] }
@@ -73,7 +73,7 @@ struct MapPlan {
             if isFilled(shard, incoming, since: owners.incomingSince) {
                 holders.append(incoming)
                 owners.incoming = nil
-            } else if !wanted[shard].contains(incoming) {
+            } else if inputs.areLocationsKnown, !wanted[shard].contains(incoming) {
                 owners.incoming = nil
             }
         }
@@ -158,7 +158,8 @@ struct MapPlan {
             guard owners.incoming == nil,
                 let place = wanted[shard].first(where: { $0 != owners.primary && $0 != owners.replica })
             else { return nil }
-            return (urgency(of: owners), shard, place)
+            let urgency = urgency(of: owners)
+            return urgency == .misplaced && !inputs.areLocationsKnown ? nil : (urgency, shard, place)
         }
         for next in missing.ordered(by: { ($0.urgency, $0.shard) < ($1.urgency, $1.shard) }) where room > 0 {
             map.owners[next.shard].incoming = next.place

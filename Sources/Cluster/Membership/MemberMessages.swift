@@ -22,6 +22,9 @@ package struct Join: Hashable, Sendable {
     package var version: String
     /// Whether the member is an ingest node with the simulated network.
     package var isDemo = false
+    package var location = Location()
+    /// The newest map that the member has followed, which says what it holds. The store may have an older one.
+    package var map: ShardMap?
 
     package init(role: MemberRole, name: String, incarnation: UInt64, port: Int, epoch: UInt64, version: String) {
         self.role = role
@@ -175,6 +178,8 @@ extension Join: WireCodable {
         writer.write(epoch)
         writer.write(version)
         writer.write(isDemo)
+        writer.write(location)
+        writer.write(map)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -182,6 +187,8 @@ extension Join: WireCodable {
             role: try reader.value(), name: try reader.value(), incarnation: try reader.value(), port: try reader.value(),
             epoch: try reader.value(), version: try reader.value())
         isDemo = try reader.value()
+        location = try reader.value()
+        map = try reader.value()
         guard !name.isEmpty, name.utf8.count <= ClusterLimits.nameBytesMax, (0...65_535).contains(port),
             version.utf8.count <= ClusterLimits.nameBytesMax, epoch < UInt64(Int64.max) / 2
         else { throw reader.fault(.badValue) }

@@ -12,31 +12,13 @@ extension Membership {
     /// The map that should follow the current one; nil when nothing should change. The leader first writes it to the store and
     /// then calls `adopt`.
     package mutating func nextMap(now: Int64) -> ShardMap? {
+        isPlanOutdated = false
+        confirmLineage(now: now)
         let alive = presentWorkers(now: now)
-        if !isKept {
-            // The workers know whether there was a newer one. Then nobody knows the owners.
-            guard !awaitsWorkers(now: now) else { return nil }
-            if epochKnown > map.epoch { map = ShardMap(epoch: map.epoch, shardCount: map.shardCount, replicas: map.replicas) }
-        }
+        // The workers know whether there was a newer map.
+        if !isKept, awaitsWorkers(now: now) { return nil }
         if map.workers.isEmpty, alive.count < max(1, configuration.minWorkers) { return nil }
-        let gone = map.workers.filter { !alive.contains($0) }
-        // If several workers disappear together, the cause is probably the network, and the map stays as it is. (One of two
-        // workers may simply fail.) Their heartbeats run out one after the other, so late workers count as well. A worker that
-        // was restarted does not count: the new process proves that the old one is dead.
-        let vanished = map.workers.filter { alive.contains($0) ? isLate($0, now) : !isReplaced($0, now) }
-        let areTooMany = vanished.count > 1 && vanished.count * 3 > map.workers.count || haveIngestNodesVanished(with: vanished, now)
-        // Without replication, every single failure concerns a last copy, and must not delay the failover.
-        let protectsLastCopies = min(map.replicas, map.workers.count) > 1 || vanished.count > 1
-        if !gone.isEmpty, areTooMany || protectsLastCopies && mayStillJoinWithLastCopy(gone + vanished) {
-            suspicionEnd = now + configuration.silenceMaximum
-        }
-        // They also come back one after the other, so stay frozen a little longer.
-        if gone.isEmpty || now >= suspicionEnd {
-            freeze = nil
-        } else {
-            freeze = freeze ?? Freeze(end: now + configuration.freezeMaximum)
-            freeze?.awaited = gone.map(\.name)
-        }
+        reviewFreeze(present: alive, now: now)
         // Remove draining workers that have no shards left: then no node sends them anything.
         let present = alive.filter { worker in
             let wantsToGo = members[worker.name].map { $0.worker == worker && $0.heartbeat.isDraining } ?? false
@@ -45,7 +27,8 @@ extension Membership {
         guard freeze.map({ now >= $0.end }) ?? true, !present.isEmpty else { return nil }
 
         // A map that the store does not have must be followed by one that it gets.
-        var inputs = MapPlan.Inputs(map: map, epochKnown: max(epochKnown, isKept ? 0 : map.epoch + 1), overrides: map.overrides)
+        var inputs = MapPlan.Inputs(map: verifiedMap, epochKnown: max(epochKnown, isKept ? 0 : map.epoch + 1), overrides: map.overrides)
+        inputs.areLocationsKnown = !awaitsWorkers(now: now)
         for worker in present {
             let member = members[worker.name].flatMap { $0.worker == worker ? $0 : nil }
             inputs.present.append(worker)
@@ -65,8 +48,9 @@ extension Membership {
         }
         // Most heartbeats change nothing.
         guard inputs != settledInputs else { return nil }
+        let locations = Dictionary(present.map { ($0.name, location(of: $0)) }, uniquingKeysWith: { first, _ in first })
         placement.arrange(
-            inputs.present.map(\.name).filter(candidates.contains), shardCount: map.shardCount, copies: configuration.replicas)
+            present.map(\.name).filter(candidates.contains), at: locations, shardCount: map.shardCount, copies: configuration.replicas)
         var plan = MapPlan(inputs, wanted: placement)
         let next = plan.next()
         if next == nil { settledInputs = inputs }
@@ -74,10 +58,17 @@ extension Membership {
     }
 
     /// Uses a map that the store has accepted.
-    package mutating func adopt(_ map: ShardMap) {
-        (freeze, isKept) = (nil, true)
+    /// - Returns: false if a member has invalidated it meanwhile. It must not be published then, and another one will replace it.
+    @discardableResult package mutating func adopt(_ map: ShardMap) -> Bool {
+        guard !isPlanOutdated else {
+            requireEpoch(above: map.epoch + 1)
+            return false
+        }
+        (freeze, isKept, revoked) = (nil, true, [:])
+        lineage.add(own: map)
         copiesMended += map.countDemoted(from: self.map)
         self.map = map
+        return true
     }
 
     /// The copies of shards that did not receive all datagrams, as ingest nodes report them. Only reports under the current map
@@ -96,30 +87,6 @@ extension Membership {
     /// otherwise each new map would show all replicas as complete for a moment.
     package func shortShardCount(now: Int64) -> Int {
         alive(.ingest, now: now).reduce(dataPaths.short.report(now: now).shards) { $0.union($1.heartbeat.short.shards) }.count
-    }
-
-    private func isReplaced(_ worker: ShardMap.Worker, _ now: Int64) -> Bool {
-        members[worker.name].map { $0.join.incarnation != worker.incarnation && isAlive($0, now) } ?? false
-    }
-
-    /// Whether all ingest nodes fell silent together with one of these workers. They may still reach it, and not the others.
-    private func haveIngestNodesVanished(with workers: [ShardMap.Worker], _ now: Int64) -> Bool {
-        guard let last = lastIngestHeartbeat, now - last >= configuration.silenceMaximum / 2 else { return false }
-        return workers.contains { members[$0.name].map { abs($0.lastSeen - last) < configuration.silenceMaximum / 2 } ?? false }
-    }
-
-    /// Whether these workers have all copies of a shard, and one of its owners has never joined this leader. That one may be alive and
-    /// still trying the former leader's address, and giving it up would discard the shard's state.
-    private func mayStillJoinWithLastCopy(_ workers: [ShardMap.Worker]) -> Bool {
-        let places = Set(workers.compactMap(map.place))
-        return map.owners.contains { owners in
-            let holders = [owners.primary, owners.replica].compactMap(\.self)
-            return holders.allSatisfy(places.contains) && holders.contains { members[map.workers[$0].name] == nil }
-        }
-    }
-
-    private func isLate(_ worker: ShardMap.Worker, _ now: Int64) -> Bool {
-        members[worker.name].map { $0.worker == worker && now - $0.lastSeen >= configuration.silenceMaximum / 2 } ?? false
     }
 
     /// The map's workers that are not there, so that nobody can ask them.

@@ -22,6 +22,8 @@ package struct Membership: Sendable {
         /// Time for which shards stay where they are when too many workers disappear at once; after that the living take them over.
         /// Unit: nanoseconds.
         package var freezeMaximum: Int64
+        /// The leader's own machine.
+        package var machine = ""
 
         package init(shardCount: Int, replicas: Int, minWorkers: Int, freezeMaximum: Int64 = 30_000_000_000) {
             self.shardCount = shardCount
@@ -35,7 +37,7 @@ package struct Membership: Sendable {
         package let join: Join
         /// `host:port` of its cluster port, or only the host if it has none. For a worker in an earlier leader's map, the
         /// address in that map.
-        package let address: String
+        package internal(set) var address: String
         /// The address from which it connected to this leader.
         let seenAddress: String
         /// The member's current stream; messages on older ones are ignored.
@@ -57,18 +59,9 @@ package struct Membership: Sendable {
         package let message: String
     }
 
-    /// The state in which the map stays as it is although workers are missing: so many have disappeared at once that the cause is
-    /// probably elsewhere, such as in the network.
-    package struct Freeze: Hashable, Sendable {
-        /// Names of the missing workers.
-        package internal(set) var awaited: [String] = []
-        /// The time at which the living workers take over. Unit: nanoseconds.
-        package let end: Int64
-    }
-
     package let configuration: Configuration
     /// Members by name.
-    package private(set) var members: [String: Member] = [:]
+    package internal(set) var members: [String: Member] = [:]
     package internal(set) var map: ShardMap
     /// Number of incomplete copies that this leader has had made again.
     package internal(set) var copiesMended = 0
@@ -85,13 +78,21 @@ package struct Membership: Sendable {
     var suspicionEnd: Int64 = .min
     /// The last heartbeat of any ingest node; nil after one that announced its stop. Unit: nanoseconds.
     private(set) var lastIngestHeartbeat: Int64?
-    /// The newest epoch that any member knew when it joined; higher than the map's if the store has lost an earlier leader's
-    /// map.
+    /// The last time that a running member was heard again after it had been gone. Unit: nanoseconds.
+    private(set) var lastReturn: Int64?
+    /// Whether a member from another machine than the leader's has joined.
+    private(set) var spansMachines = false
+    /// An epoch that members may know. If it is higher than the map's, a new map must exceed it.
     private(set) var epochKnown: UInt64 = 0
-    /// The time at which this leader started.
-    let start: Int64
+    var lineage: MapLineage
+    /// Shards that the map attributes to workers which do not have them.
+    var revoked: [ShardMap.Worker: ShardSet] = [:]
+    /// Whether a member's map has invalidated the last result of `nextMap`.
+    var isPlanOutdated = false
+    /// The time at which this leader started, or learned of a newer map than the stored one.
+    var start: Int64
     /// Whether there was a leader before.
-    let isSuccessor: Bool
+    var isSuccessor: Bool
     /// Whether the store has the map.
     var isKept: Bool
 
@@ -102,6 +103,7 @@ package struct Membership: Sendable {
         self.configuration = configuration
         self.isKept = isKept
         self.map = map ?? ShardMap(shardCount: configuration.shardCount, replicas: configuration.replicas)
+        lineage = MapLineage(inheriting: self.map)
         start = now
         isSuccessor = map != nil
     }
@@ -118,6 +120,7 @@ package struct Membership: Sendable {
         guard members[join.name] != nil || members.count < ClusterLimits.membersMax else {
             throw Refusal(reason: .tooManyMembers, message: "the cluster has reached its limit of \(ClusterLimits.membersMax) members")
         }
+        if let running = join.map { reconcile(with: running, of: join, now: now) }
         let seen = join.port > 0 ? (host.contains(":") ? "[\(host)]:\(join.port)" : "\(host):\(join.port)") : host
         // Another leader may have seen the same process at another address of its machine. If it connects from a new address
         // here, the old one may be gone.
@@ -125,17 +128,25 @@ package struct Membership: Sendable {
         var address = seen
         if let known {
             if known.seenAddress == seen { address = known.address }
-        } else if let worker = map.workers.first(where: { $0.name == join.name && $0.incarnation == join.incarnation }) {
+        } else if let worker = map.worker(of: join) {
             address = worker.address
         }
-        epochKnown = max(epochKnown, join.epoch)
+        requireEpoch(above: join.epoch)
+        if known.map({ !isAlive($0, now) }) ?? (join.epoch > 0) { lastReturn = now }
+        if join.location.machine != configuration.machine { spansMachines = true }
+        // A map for each member would take too much memory.
+        var join = join
+        join.map = nil
         members[join.name] = Member(
             join: join, address: address, seenAddress: seen, connection: connection, lastSeen: now, ingestNodes: known?.ingestNodes ?? [:])
     }
 
+    mutating func requireEpoch(above epoch: UInt64) { epochKnown = max(epochKnown, epoch) }
+
     /// - Returns: false when the member has joined again on another stream, so that this one must be closed.
     package mutating func heard(_ name: String, connection: UInt64, _ heartbeat: Heartbeat, now: Int64) -> Bool {
-        guard members[name]?.connection == connection else { return false }
+        guard let member = members[name], member.connection == connection else { return false }
+        if !isAlive(member, now) { lastReturn = now }
         members[name]?.lastSeen = now
         members[name]?.heartbeat = heartbeat
         if members[name]?.join.role == .ingest { lastIngestHeartbeat = heartbeat.isDraining ? nil : now }

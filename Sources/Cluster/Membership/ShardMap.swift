@@ -41,7 +41,7 @@ package struct ShardMap: Hashable, Sendable {
     /// Incremented with each map, across all leaders.
     package private(set) var epoch: UInt64
     /// Copies of each shard that are wanted, 1 or 2.
-    package let replicas: Int
+    package internal(set) var replicas: Int
     package var workers: [Worker]
     package var owners: [Owners]
     /// Exceptions to the placement by hashing, to balance the load: names of workers by shard.

@@ -282,7 +282,7 @@ package actor ClusterLeader {
             return logWriteFailure("Failed to persist the shard map; shard ownership is unchanged", error.message)
         }
         let isNews = membership.map.workers != next.workers
-        membership.adopt(next)
+        guard membership.adopt(next) else { return }
         view.note(newest: next)
         // Most maps only bring shards to where they belong.
         logger.log(
@@ -358,6 +358,7 @@ package actor ClusterLeader {
             freeze: membership.freeze.map {
                 ClusterSnapshot.Freeze(awaited: $0.awaited, secondsLeft: Int(max(0, $0.end - now) / 1_000_000_000))
             },
+            colocation: membership.colocation,
             shortShards: membership.shortShardCount(now: now), copiesMended: membership.copiesMended,
             definitionsVersion: definitions?.version ?? 0,
             members: membership.members.values.ordered { $0.join.name < $1.join.name }.map { member in

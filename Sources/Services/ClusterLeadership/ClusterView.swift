@@ -40,6 +40,7 @@ package struct ClusterSnapshot: Sendable {
     /// Set while the map stays as it is although workers are missing.
     package let freeze: Freeze?
     package var isFrozen: Bool { freeze != nil }
+    package let colocation: Membership.Colocation
     /// Number of shards with an incomplete copy, and number of copies that this leader has had rebuilt for that reason.
     package let shortShards: Int, copiesMended: Int
     package let definitionsVersion: UInt64
@@ -122,11 +123,12 @@ package final class ClusterView: Sendable {
         let isAbsent = map.workers.map((snapshot?.absent ?? []).contains)
         return map.owners.count { owners in [owners.primary, owners.replica].allSatisfy { $0.map { isAbsent[$0] } ?? true } }
     }
-    /// Number of shards that should have a replica, but have no complete one. A cluster that has only ever had one
-    /// worker expects none.
+    /// Number of shards that should have a replica, but have no complete one, or have it on the primary's machine. A cluster
+    /// that has only ever had one worker expects none.
     package var unreplicatedShardCount: Int {
         guard let map, map.replicas > 1, map.workers.count > 1 || roster.record.hasHadReplicas else { return 0 }
-        return map.owners.count { $0.replica == nil }
+        let colocated: Int = snapshot?.colocation.exposedShardCount ?? 0
+        return min(map.shardCount, map.owners.count { $0.replica == nil } + colocated)
     }
     package var map: ShardMap? { state.withLock { $0.map } }
     /// The newest map that this coordinator knows, for a store that has lost it.
