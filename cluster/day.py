@@ -8,10 +8,11 @@ one that appears in the other also ends the run with 1.
 
 `--fault rolled --fault scaled` tries only these; they are the methods of `Day` and `Neighbors`. Faults that this
 machine does not allow are left out: a full disk needs the right to mount one.
+
+`--links` injects the faults of `link_faults.py` instead, and checks every response (`oracle.py`). That needs root.
 """
 
 import argparse
-import collections
 import concurrent.futures
 import contextlib
 import json
@@ -27,7 +28,9 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
+from link_faults import Fault, LinkFaults, link_faults
 from neighbors import PRODUCTION, RECOVERY_SECONDS, Leak, Neighbors, Site
+from oracle import Events, comes_true
 from weirtest import TIMEOUT_STATUS, Late, Server, Unmet, record, serving, wait_until
 from weirtest.clusters import Cluster, Coordinator, Etcd, Node
 from weirtest.ports import free_port
@@ -90,26 +93,6 @@ class Watch(Client):
             self.silent += 1
 
 
-class Events(Client):
-    """Counts events by agent, by long polls."""
-
-    def __init__(self, servers: Callable[[], list[Coordinator]] | Callable[[], list[Server]]) -> None:
-        super().__init__()
-        self.servers, self.last = servers, -1
-        self.counts: collections.Counter[str] = collections.Counter()
-
-    def turn(self) -> None:
-        for server in self.servers():
-            with contextlib.suppress(OSError, TimeoutError):
-                answer = server.ask(f"/events/json?maxEvents=10000&timeout=1&eventID={self.last}", timeout=5)
-                if answer.status == 200:
-                    for event in reversed(answer.json):
-                        self.counts[event["agent"]] += 1
-                        self.last = event["eventID"]
-                    return
-        time.sleep(0.05)
-
-
 class SmallDisk:
     """A file system of its own for the store, which can be filled."""
 
@@ -140,7 +123,7 @@ class Day:
         self.cluster, self.clock, self.etcd, self.disk = self.site.cluster, clock, etcd, disk
         self.is_well = True
         self.stopped: set[Coordinator] = set()
-        self.faults: list[Callable[[], str]] = [
+        self.faults: list[Fault] = [
             self.worker_killed,
             self.two_workers_killed,
             self.worker_paused,
@@ -302,20 +285,33 @@ def rates(server: Server | Coordinator) -> list[tuple[str, float]]:
     return sorted((row["agent"], row["metricValue"]) for row in answer.json) if answer.status == 200 else []
 
 
-def comes_true(probe: Callable[[], bool], seconds: float) -> bool:
-    with contextlib.suppress(Late):
-        return bool(wait_until("", probe, seconds))
-    return False
-
-
-def random_faults(day: Day, seconds: float) -> Iterator[Callable[[], str]]:
+def random_faults(day: Day | LinkFaults, seconds: float) -> Iterator[Fault]:
     end = time.monotonic() + seconds
     while (begin := time.monotonic()) < end:
         yield day.random.choice(day.faults)
         time.sleep(max(0.0, begin + INTERVAL_SECONDS - time.monotonic()))
 
 
-def live(day: Day, alone: Server, feed: Feed, faults: Iterable[Callable[[], str]]) -> None:
+def chosen_faults(day: Day | LinkFaults, chosen: argparse.Namespace) -> Iterable[Fault]:
+    if chosen.fault:
+        day.faults = [fault for fault in day.faults if fault.__name__ in chosen.fault]
+        if not day.faults:
+            sys.exit("the selected faults are not available on this host")
+    return day.random.sample(day.faults, len(day.faults)) if chosen.once else random_faults(day, 60 * chosen.minutes)
+
+
+def late_status(late: Late, is_well: bool) -> int:
+    has_died = any(program.has_crashed or program.has_failed_unnoticed for program in record.programs)
+    return 1 if isinstance(late, Unmet) or not is_well or has_died else TIMEOUT_STATUS
+
+
+def final_status(is_well: bool) -> int:
+    has_passed = is_well and not any(program.has_crashed for program in record.programs)
+    print("passed" if has_passed else "FAILED")
+    return 0 if has_passed else 1
+
+
+def live(day: Day, alone: Server, feed: Feed, faults: Iterable[Fault]) -> None:
     """Injects the faults; a wrong result clears `day.is_well`."""
     watch, ours, theirs = Watch(day.coordinators, day.site.shards), Events(day.coordinators), Events(lambda: [alone])
     clients = watch, ours, theirs
@@ -353,18 +349,19 @@ def live(day: Day, alone: Server, feed: Feed, faults: Iterable[Callable[[], str]
         client.stop()
 
 
-def main() -> int:
-    arguments = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    arguments.add_argument("--minutes", type=float, default=10)
-    arguments.add_argument("--seed", type=int, default=random.randrange(1 << 32))
-    arguments.add_argument("--fault", action="append", help="inject only this fault; may be repeated")
-    arguments.add_argument("--once", action="store_true", help="inject each fault once, without pauses")
-    arguments.add_argument("--shards", type=int, default=1024, help="fewer shards take less CPU time")
-    arguments.add_argument("--rate", type=int, default=1000, help="datagrams per second, at least 320")
-    chosen = arguments.parse_args()
-    print(f"seed {chosen.seed}", flush=True)
-    # Whoever ends this program ends the nodes, too.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+def run_link_faults(chosen: argparse.Namespace) -> int:
+    with link_faults(chosen.seed, chosen.shards) as day:
+        try:
+            day.run(chosen_faults(day, chosen))
+        except Late as late:
+            print(f"{day.cluster.log()}\n{late}\n{day.oracle.summary}")
+            return late_status(late, not day.oracle.violations)
+    if day.oracle.violations:
+        print(f"{day.cluster.log()}\n{day.oracle.summary}")
+    return final_status(not day.oracle.violations)
+
+
+def run_node_faults(chosen: argparse.Namespace) -> int:
     with contextlib.ExitStack() as ends:
         folder = ends.enter_context(tempfile.TemporaryDirectory(prefix="weir-day-"))
         disk = None
@@ -399,10 +396,6 @@ def main() -> int:
         alone = ends.enter_context(serving("--sflow-port", "0"))
         neighbors = Neighbors(production, etcd, random.Random(chosen.seed), ends)
         day = Day(neighbors, clock, etcd, disk)
-        if chosen.fault:
-            day.faults = [fault for fault in day.faults if fault.__name__ in chosen.fault]
-            if not day.faults:
-                sys.exit("the selected faults are not available on this host")
         for server in (alone, day.leader()):
             server.ask("/threshold/busy/json", "PUT", body=json.dumps(THRESHOLD))
         feed = Feed(alone.sflow, ports, chosen.rate)
@@ -411,19 +404,30 @@ def main() -> int:
         try:
             wait_until("all ports are seen", lambda: len(rates(alone)) == AGENTS, 30)
             day.wait_whole()
-            each_once = day.random.sample(day.faults, len(day.faults)) if chosen.once else None
-            live(day, alone, feed, each_once or random_faults(day, 60 * chosen.minutes))
+            live(day, alone, feed, chosen_faults(day, chosen))
         except Leak as leak:
             print(f"{neighbors.log()}\nLEAK: {leak}\nFAILED")
             return 1
         except Late as late:
             print(f"{late}\n{neighbors.log()}")
-            has_died = any(program.has_crashed or program.has_failed_unnoticed for program in record.programs)
-            is_wrong = isinstance(late, Unmet) or not day.is_well
-            return 1 if is_wrong or has_died else TIMEOUT_STATUS
-    has_passed = day.is_well and not any(program.has_crashed for program in record.programs)
-    print("passed" if has_passed else "FAILED")
-    return 0 if has_passed else 1
+            return late_status(late, day.is_well)
+    return final_status(day.is_well)
+
+
+def main() -> int:
+    arguments = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    arguments.add_argument("--minutes", type=float, default=10)
+    arguments.add_argument("--seed", type=int, default=random.randrange(1 << 32))
+    arguments.add_argument("--fault", action="append", help="inject only this fault; may be repeated")
+    arguments.add_argument("--links", action="store_true", help="cut and stall links between nodes, and hang disks")
+    arguments.add_argument("--once", action="store_true", help="inject each fault once, without pauses")
+    arguments.add_argument("--shards", type=int, default=1024, help="fewer shards take less CPU time")
+    arguments.add_argument("--rate", type=int, default=1000, help="datagrams per second, at least 320")
+    chosen = arguments.parse_args()
+    print(f"seed {chosen.seed}", flush=True)
+    # Whoever ends this program ends the nodes, too.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    return run_link_faults(chosen) if chosen.links else run_node_faults(chosen)
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@ second cluster that must stay separate."""
 
 import pytest
 from weirtest import *
+from weirtest.partitions import isolated_network
 
 pytestmark = pytest.mark.timeout(290)
 
@@ -30,6 +31,24 @@ def run_day(seed: int, *arguments: str) -> None:
 @pytest.mark.load_sensitive
 def test_day():
     run_day(SEED, "--minutes", str(MINUTES))
+
+
+def run_link_faults(seed: int, *faults: str) -> None:
+    isolated_network()
+    run_day(seed, "--links", "--once", "--shards=16", *(f"--fault={fault}" for fault in faults))
+
+
+@pytest.mark.exhaustive
+@pytest.mark.budget(20)
+def test_cut_links():
+    run_link_faults(2, "restarted_worker_isolated", "data_path_cut", "link_cut")
+
+
+@pytest.mark.exhaustive
+@pytest.mark.timeout(900)
+@pytest.mark.budget(60)
+def test_all_link_faults():
+    run_link_faults(SEED)
 
 
 @pytest.mark.load_sensitive

@@ -5,31 +5,14 @@ import shutil
 
 import pytest
 from weirtest.clusters import *
-from weirtest.hosts import Host, bridged_hosts
+from weirtest.hosts import bridged_hosts
+from weirtest.partitions import COORDINATOR_PORT, HostedCoordinator, HostedEtcd
 from weirtest.traffic import *
 
 PARTITIONS = int(os.environ.get("PARTITIONS", "2"))
 # With seven, two missing workers are less than the third at which the leader freezes the shard map in any case.
 WORKERS = int(os.environ.get("WORKERS", 7 if SEED % 2 else 3))
 AGENTS = 100
-COORDINATOR_PORT = 7343
-
-
-class BridgedEtcd(Etcd):
-    def start(self):
-        self.options = "--listen-client-urls", f"http://0.0.0.0:{self.ports[0]}"
-        super().start()
-
-
-class HostedCoordinator(Coordinator):
-    def __init__(self, host: Host, store: str, *options: object) -> None:
-        self.host = host
-        with host.entered():
-            super().__init__(store, "--cluster-address", host.address, "--cluster-port", COORDINATOR_PORT, *options)
-
-    def ask(self, *arguments, **options):
-        with self.host.entered():
-            return super().ask(*arguments, **options)
 
 
 class TeeTraffic(Traffic):
@@ -97,7 +80,7 @@ def test_leader_and_worker_cut_off(directory):
     (directory / "secret").write_text("0123456789abcdef-secret")
     secret = ["--cluster-secret-file", directory / "secret"]
     with (
-        BridgedEtcd(directory) as etcd,
+        HostedEtcd(stable, directory) as etcd,
         clustered(workers=0, coordinators=0, node_options=secret) as cluster,
         serving("--sflow-port", "0") as single,
     ):
@@ -105,7 +88,7 @@ def test_leader_and_worker_cut_off(directory):
             cluster.coordinators.append(
                 HostedCoordinator(
                     host,
-                    f"etcd:http://{stable.address}:{etcd.ports[0]}",
+                    etcd.store,
                     "--name",
                     f"coordinator-{number}",
                     "--replicas",

@@ -47,7 +47,9 @@ class Network:
         if name not in self.hosts:
             with self.router.entered():
                 self.hosts[name] = host = Host(len(self.hosts) + 2)
-                ip(f"link add eth0 type veth peer name {host.port} netns /proc/{os.getpid()}/fd/{self.router.namespace}")
+                ip(
+                    f"link add eth0 type veth peer name {host.port} netns /proc/{os.getpid()}/fd/{self.router.namespace}"
+                )
                 ip(f"address add {host.address} peer {self.router.address} dev eth0")
                 ip("link set eth0 up")
                 ip(f"route add default via {self.router.address}")
@@ -189,14 +191,19 @@ class PartitionableCluster(Cluster):
                 source.sendto(datagram, self.sflow_address(name))
 
 
+def isolated_network() -> Network:
+    """Skips the test on a machine that cannot run a `PartitionableCluster`."""
+    if not shutil.which("etcd"):
+        pytest.skip("no etcd on the path")
+    return Network()
+
+
 @contextlib.contextmanager
 def partitionable(
     coordinators: int = 1, ingests: int = 0, data_dirs: bool = False, **options: Any
 ) -> Iterator[PartitionableCluster]:
     """The other options are those of `Cluster`. With `data_dirs`, the history of a worker survives its restarts."""
-    if not shutil.which("etcd"):
-        pytest.skip("no etcd on the path")
-    network = Network()
+    network = isolated_network()
     with temporary_directory() as directory, HostedEtcd(network.host(ETCD), directory) as etcd:
         cluster = PartitionableCluster(network, etcd, coordinators, data_dirs, **options)
         with contextlib.closing(cluster):
