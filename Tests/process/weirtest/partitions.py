@@ -205,6 +205,11 @@ def partitionable(
     """The other options are those of `Cluster`. With `data_dirs`, the history of a worker survives its restarts."""
     network = isolated_network()
     with temporary_directory() as directory, HostedEtcd(network.host(ETCD), directory) as etcd:
+        # Nodes that listen beyond loopback need it.
+        secret = pathlib.Path(directory, "secret")
+        secret.touch(0o600)
+        secret.write_text("0123456789abcdef-secret")
+        options["node_options"] = ["--cluster-secret-file", secret, *options.get("node_options", [])]
         cluster = PartitionableCluster(network, etcd, coordinators, data_dirs, **options)
         with contextlib.closing(cluster):
             for number in range(1, ingests + 1):
