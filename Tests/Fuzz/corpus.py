@@ -282,7 +282,7 @@ def envelopes():
     start = 1_700_000_000 * 10**9
 
     def batch(*entries, kind=1):
-        return struct.pack(">BQQqI", kind, 3, 1, start, len(entries)) + b"".join(entries)
+        return struct.pack(">BQQqI4q", kind, 3, 1, start, len(entries), start, 0, 0, start + 1) + b"".join(entries)
 
     def entry(step, source=b"\x04" + AGENT):
         payload = datagram(counter_sample(interface_counters(step * 10**6), sequence=step), sequence=step)

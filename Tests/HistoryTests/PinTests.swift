@@ -196,7 +196,7 @@ private struct PinnedTraffic {
             metadata.encode(into: &writer)
             let addedLater =
                 metadata.summaries.wireBytes + metadata.usageUntil.wireBytes + Provenance().wireBytes
-                + metadata.gapsFilledUntil.wireBytes
+                + metadata.gapsFilledUntil.wireBytes + Receipts().wireBytes
             var bytes = Array(writer.bytes.dropLast(count + addedLater.count))
             // Before format 5, intervals with other numbers of shards had a dictionary of their own.
             bytes.insert(0, at: 2)

@@ -51,8 +51,8 @@ private struct UsageRun {
     mutating func result() async throws -> PortUsage {
         var result = try await query.isSum || query.groups != nil ? sums() : ports()
         for (index, row) in result.rows.enumerated() {
-            guard let agent = row.agent, plan.hasApproximateHour(of: [agent], in: query.interval) else { continue }
-            result.rows[index].details.warnings.insert(.approximateHour)
+            guard let agent = row.agent else { continue }
+            result.rows[index].details.warnings.formUnion(warningsOfPlan(for: [agent]))
         }
         result.isTruncated = report.isTruncated
         result.gaps = plan.coverage(entire, unreadable: report.unreadable).gaps
@@ -107,10 +107,15 @@ private struct UsageRun {
         }
         var row = UsageRow(figures: figures, portCount: sum.portCount)
         row.details.warnings = sum.extras.warnings.union(expected?.lacksDevice == true ? .silentDevice : [])
-        if plan.hasApproximateHour(of: Set(sum.extras.ports.keys), in: query.interval) {
-            row.details.warnings.insert(.approximateHour)
-        }
+        row.details.warnings.formUnion(warningsOfPlan(for: Set(sum.extras.ports.keys)))
         return row
+    }
+
+    private func warningsOfPlan(for agents: Set<IPAddress>) -> UsageWarnings {
+        var warnings: UsageWarnings = []
+        if plan.hasApproximateHour(of: agents, in: query.interval) { warnings.insert(.approximateHour) }
+        if plan.lacksDatagrams(of: agents, in: query.interval) { warnings.insert(.lostDatagrams) }
+        return warnings
     }
 
     private func scan(_ selection: Selection, _ steps: Steps, _ filter: PortFilter) -> UsageScan {

@@ -11,6 +11,7 @@ package struct UsageWarnings: OptionSet, Sendable {
     package static let silentDevice = UsageWarnings(rawValue: 4)
     package static let beyondSpeed = UsageWarnings(rawValue: 8)
     package static let approximateHour = UsageWarnings(rawValue: 16)
+    package static let lostDatagrams = UsageWarnings(rawValue: 32)
 
     private static let warningTexts: [(UsageWarnings, String)] = [
         (.impossibleRate, "a counter jumped by more than its port can carry, and that poll is left out"),
@@ -21,6 +22,7 @@ package struct UsageWarnings: OptionSet, Sendable {
         (.beyondSpeed, "a port has counted more than twice its speed, so either its speed or its counter is wrong"),
         (.silentDevice, "a switch with some of these ports has no counters in the interval"),
         (.approximateHour, "an hour in which a shard moved is approximate, because its polls could not be merged"),
+        (.lostDatagrams, "no replica has all datagrams of the interval, so some rates may be means of several polls"),
     ]
 
     package var texts: [String] { Self.warningTexts.filter { contains($0.0) }.map(\.1) }

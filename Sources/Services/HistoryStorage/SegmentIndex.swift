@@ -57,7 +57,7 @@ struct VersionedFile {
     let format: Int
     let contents: [UInt8]
 
-    static let version: UInt8 = 5
+    static let version: UInt8 = 6
     static let bytesMax = 256 << 20
 
     static func bytes(_ contents: [UInt8]) -> [UInt8] {

@@ -2,26 +2,28 @@
 // datagrams without copying them.
 //
 // ```
-//  0  kind          1 byte    1 datagrams, 2 time
+//  0  kind          1 byte    1 datagrams, 2 time, 3 only the progress
 //  1  epoch         8 bytes   of the map that the sender went by
 //  9  number        8 bytes   counted by the sender from 1 over all workers: what one batch has for each of them has the same
 // 17  time          8 bytes   of kind 2: nothing that arrived earlier follows; nanoseconds since the Unix epoch
 //                            of kind 1: 1 if the worker may defer the datagrams, else 0
 // 25  count         4 bytes   datagrams
-// 29  datagrams     each: shard (2), weight (1), arrival (8), family of the UDP source (1: 4 or 6), source (4 or 16), length (4), bytes
+// 29  progress     32 bytes   the four times of `ForwardProgress`
+// 61  datagrams     each: shard (2), weight (1), arrival (8), family of the UDP source (1: 4 or 6), source (4 or 16), length (4), bytes
 // ```
 // Integers are big-endian.
 
 internal import Bytes
 
 package enum EnvelopeMessage {
-    package static let headerBytes = 29
+    package static let headerBytes = 61
     /// Largest size of a datagram's header: shard, weight, arrival, family, IPv6 source, length.
     package static let envelopeOverheadMax = 2 + 1 + 8 + 1 + 16 + 4
 
     package enum Kind: UInt8, Sendable {
         case datagrams = 1
         case time = 2
+        case progress = 3
     }
 
     package struct Header: Hashable, Sendable {
@@ -30,6 +32,7 @@ package enum EnvelopeMessage {
         package var number: UInt64
         package var time: Int64
         package var count: Int
+        package var progress = ForwardProgress()
 
         /// See `DatagramBatch.isDeferrable`.
         package var isDeferrable: Bool {
@@ -58,9 +61,14 @@ package enum EnvelopeMessage {
             let count = Int(try bytes.uint32(at: 25))
             // Each datagram takes at least its header, so a higher count is wrong.
             guard count <= (bytes.byteCount - headerBytes) / (envelopeOverheadMax - 12) else { throw OutOfBounds(offset: 25) }
-            return Header(
+            var header = Header(
                 kind: kind, epoch: try bytes.uint64(at: 1), number: try bytes.uint64(at: 9),
                 time: Int64(bitPattern: try bytes.uint64(at: 17)), count: count)
+            header.progress.trafficSince = Int64(bitPattern: try bytes.uint64(at: 29))
+            header.progress.deliveredSince = Int64(bitPattern: try bytes.uint64(at: 37))
+            header.progress.completeSince = Int64(bitPattern: try bytes.uint64(at: 45))
+            header.progress.until = Int64(bitPattern: try bytes.uint64(at: 53))
+            return header
         } catch {
             throw Malformed(offset: error.offset)
         }
@@ -120,6 +128,10 @@ extension EnvelopeMessage {
         room.store(header.number, at: 9)
         room.store(UInt64(bitPattern: header.time), at: 17)
         room.store(UInt32(clamping: header.count), at: 25)
+        room.store(header.progress.trafficSince, at: 29)
+        room.store(header.progress.deliveredSince, at: 37)
+        room.store(header.progress.completeSince, at: 45)
+        room.store(header.progress.until, at: 53)
     }
 
     /// - Parameters:

@@ -287,9 +287,9 @@ def bad_messages(cluster):
         return skip("bad messages", "no curl")
     front, worker = cluster.front, cluster.workers[1]
     refusals = member(front, worker.name)["load"]["refusedMessages"]
-    # The format is in EnvelopeMessage.swift: kind, epoch, number, time, count; shard, weight, arrival, family, source, length,
-    # bytes.
-    header = lambda kind, count: struct.pack(">BQQqI", kind, 1, 1, 0, count)
+    # The format is in EnvelopeMessage.swift: kind, epoch, number, time, count, progress; shard, weight, arrival, family, source,
+    # length, bytes.
+    header = lambda kind, count: struct.pack(">BQQqI32x", kind, 1, 1, 0, count)
     envelope = lambda shard: struct.pack(">HBqB4sI", shard, 1, 1, 4, bytes(4), 4) + bytes(4)
     messages = {
         "a shard that is none": header(1, 1) + envelope(65535),
@@ -315,7 +315,7 @@ def many_messages(cluster):
     if not shutil.which("curl"):
         return skip("many messages", "no curl")
     # Without datagrams, which would reach only one replica. The last has an invalid kind.
-    messages = [struct.pack(">BQQqI", 1 if number <= 300 else 99, 1, number, 0, 0) for number in range(1, 302)]
+    messages = [struct.pack(">BQQqI32x", 1 if number <= 300 else 99, 1, number, 0, 0) for number in range(1, 302)]
     worker = cluster.workers[1]
     refused = lambda: member(cluster.front, worker.name)["load"]["refusedMessages"]
     before = refused()

@@ -38,11 +38,26 @@ package final class ShardForwarder: DatagramSink, Sendable {
     private let state = Mutex(State())
     private let hasMap = Semaphore()
     private let short = Mutex(ShortCopies())
-    /// The number of the last message. Locked while a batch is added to the workers' queues, so that all queues have the same
-    /// order.
-    private let order = Mutex<UInt64>(0)
+    /// Locked while a batch is added to the workers' queues, so that all queues have the same order.
+    private let order = Mutex(Order())
     /// Called when `settledEpoch` has increased.
     private let onSettled: @Sendable () -> Void
+
+    private struct Order {
+        /// The number of the last message.
+        var number: UInt64 = 0
+        var ledger = ProgressLedger()
+        /// The one under which the last message was sent.
+        private var routing: WorkerRouting?
+
+        mutating func beginMessage(by next: WorkerRouting) {
+            number += 1
+            guard routing !== next else { return }
+            let former: [WorkerLink] = routing?.links ?? []
+            ledger.adopt(formerIndices: next.links.map { link in former.firstIndex { $0 === link } })
+            routing = next
+        }
+    }
 
     private struct State {
         var routing: WorkerRouting?
@@ -94,6 +109,8 @@ package final class ShardForwarder: DatagramSink, Sendable {
         for _ in 0..<waiting { hasMap.signal() }
         let lost = gone.reduce(0) { $0 + $1.close() }
         if lost > 0 { state.withLock { $0.counters.ownerGone += UInt64(lost) } }
+        // Before any shard moves, its owner must know that it has everything that was forwarded so far.
+        sendToAll(.progress)
         Task { await settle(map.epoch) }
     }
 
@@ -143,13 +160,15 @@ package final class ShardForwarder: DatagramSink, Sendable {
             for (link, message) in zip(routing.links, sorted.messages) where message.count > 0 {
                 link.waitForRoom(forBytes: message.byteCount)
             }
-            let (isSent, full) = order.withLock { number -> (Bool, [Int]) in
+            let (isSent, full) = order.withLock { order -> (Bool, [Int]) in
                 // If a newer map has arrived meanwhile, sort the datagrams again by that.
                 guard isCurrent(routing) else { return (false, []) }
-                number += 1
-                var header = EnvelopeMessage.Header(kind: .datagrams, epoch: routing.map.epoch, number: number)
+                order.beginMessage(by: routing)
+                if let arrivals = sorted.arrivals { order.ledger.note(arrivals) }
+                for worker in sorted.short.keys { order.ledger.noteDownsampling(for: worker) }
+                var header = EnvelopeMessage.Header(kind: .datagrams, epoch: routing.map.epoch, number: order.number)
                 header.isDeferrable = batches.allSatisfy(\.isDeferrable)
-                return (true, send(&sorted.messages, by: routing, header, &counters))
+                return (true, send(&sorted.messages, by: routing, header, &order.ledger, &counters))
             }
             guard !isSent else {
                 (counters.noOwner, counters.thinned) = (sorted.noOwner, sorted.thinned)
@@ -175,15 +194,18 @@ package final class ShardForwarder: DatagramSink, Sendable {
 
     /// - Returns: indices of the workers whose queues are full.
     private func send(
-        _ messages: inout [ForwardMessage], by routing: WorkerRouting, _ header: EnvelopeMessage.Header, _ counters: inout Counters
+        _ messages: inout [ForwardMessage], by routing: WorkerRouting, _ header: EnvelopeMessage.Header, _ ledger: inout ProgressLedger,
+        _ counters: inout Counters
     ) -> [Int] {
-        var full: [Int] = []
+        var full: [Int] = [], header = header
         for place in messages.indices where messages[place].count > 0 {
             let count = UInt64(messages[place].count)
+            header.progress = ledger[place]
             if routing.links[place].offer(&messages[place], header) {
                 counters.passedOn += count
             } else {
                 counters.queueFull += count
+                ledger.noteDrop(for: place)
                 full.append(place)
             }
         }
@@ -203,13 +225,18 @@ package final class ShardForwarder: DatagramSink, Sendable {
     }
 
     /// Tells the workers that no datagram with an earlier arrival will follow. Unit: nanoseconds since the Unix epoch.
-    package func advance(to time: Int64) {
-        guard let routing = state.withLock({ $0.routing }) else { return }
-        order.withLock { number in
-            number += 1
-            for link in routing.links {
+    package func advance(to time: Int64) { sendToAll(.time, time: time) }
+
+    /// Sends a message without datagrams.
+    private func sendToAll(_ kind: EnvelopeMessage.Kind, time: Int64 = 0) {
+        order.withLock { order in
+            guard kind == .time || order.ledger.hasTraffic, let routing = state.withLock({ $0.routing }) else { return }
+            order.beginMessage(by: routing)
+            var header = EnvelopeMessage.Header(kind: kind, epoch: routing.map.epoch, number: order.number, time: time)
+            for (worker, link) in routing.links.enumerated() {
                 var message = ForwardMessage()
-                _ = link.offer(&message, EnvelopeMessage.Header(kind: .time, epoch: routing.map.epoch, number: number, time: time))
+                header.progress = order.ledger[worker]
+                _ = link.offer(&message, header)
             }
         }
     }
@@ -232,8 +259,11 @@ package final class ShardForwarder: DatagramSink, Sendable {
 
     private var links: [WorkerLink] { state.withLock { $0.routing?.links ?? [] } }
 
-    /// Waits until the workers have processed everything.
-    package func drain() async { for link in links { await link.confirmed(upTo: link.lastNumber) } }
+    /// Waits until the workers have processed everything, and know that.
+    package func drain() async {
+        sendToAll(.progress)
+        for link in links { await link.confirmed(upTo: link.lastNumber) }
+    }
 
     /// Wakes all threads that wait for a map or for room in a queue, because the source is about to stop.
     package func stopHolding() {

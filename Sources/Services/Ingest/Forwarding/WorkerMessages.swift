@@ -41,6 +41,10 @@ struct WorkerMessages {
     private(set) var noOwner: UInt64 = 0, thinned: UInt64 = 0
     /// For each worker, given by its index, the shards whose datagrams it does not receive like the other owners.
     private(set) var short: [Int: ShardSet] = [:]
+    private var oldest = Int64.max, newest: Int64 = 0
+
+    /// Of all datagrams, whether or not they are sent; nil if there are none.
+    var arrivals: Range<Int64>? { oldest <= newest ? oldest..<min(newest, .max - 1) + 1 : nil }
 
     init(_ batches: [DatagramBatch], by routing: WorkerRouting) {
         let byteCounts = routing.byteCounts(of: batches)
@@ -58,6 +62,8 @@ struct WorkerMessages {
                     batch.withBytes(of: batch.envelopes[index + 2]) { $0.prefetch() }
                 }
                 var envelope = batch.envelopes[index]
+                oldest = min(oldest, envelope.arrival)
+                newest = max(newest, envelope.arrival)
                 let owners = routing.owners[envelope.shard]
                 if owners[0] < 0 { noOwner += 1 }
                 for role in owners.indices where owners[role] >= 0 {

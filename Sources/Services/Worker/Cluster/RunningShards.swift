@@ -20,6 +20,8 @@ final class RunningShards: Sendable {
     /// message and uses that message's memory.
     let batches: BatchPool
     private let state: Mutex<State>
+    /// nil if no history is recorded.
+    private let deliveries: DeliveryRecorder?
 
     /// Largest message: a batch of 128 datagrams of the maximum UDP size, with their headers. A larger one is refused, and sent
     /// again.
@@ -54,6 +56,7 @@ final class RunningShards: Sendable {
     init(pool: ExecutorPool, catalogue: Catalogue = .standard, incarnation: UInt64) {
         self.pool = pool
         self.catalogue = catalogue
+        deliveries = pool.history.map { DeliveryRecorder($0.service.store) }
         state = Mutex(State(ownership: Ownership(incarnation: incarnation)))
         batches = BatchPool(
             batches: RunningShards.batchesMax, capacityBytes: 0, envelopesPerBatch: 256)
@@ -111,6 +114,8 @@ final class RunningShards: Sendable {
         let assigned = change.complete.subtracting(change.ended).shards
         let lost = assigned.filter { map.owners[$0].lostIn > state.ownership.epoch }
         store.endOwnership(change.given.union(change.dropped).shards + change.begun.keys + lost)
+        let replaced = change.begun.keys.filter(state.ownership.complete.contains)
+        deliveries?.noteEndOfOwnership(of: change.given.shards + replaced)
         store.beginOwnership(assigned.filter { map.owners[$0].lostIn == 0 }, .original)
         store.setPrimaries(change.primary.shards)
         state.awaited = state.awaited.filter { change.complete.contains($0.key) }
@@ -231,26 +236,29 @@ final class RunningShards: Sendable {
         batch.origin = BatchOrigin(sender: ingest, number: number, epoch: header.epoch)
         batch.isDeferrable = header.isDeferrable && batches.hasSpare()
         resumeHistoryOwnership(sentUnder: header.epoch, at: batch.envelopes.map(\.arrival).min())
-        let feed = state.withLock { state -> Ownership.Feed? in
+        let ownership = state.withLock { state -> (feed: Ownership.Feed, coming: [Int: UInt64])? in
             // If an ingest process has two streams, the newer one may repeat a message that the older one is still processing.
             guard number > state.taken[ingest] ?? 0 else { return nil }
             state.taken[ingest] = number
-            return state.ownership.feed
+            return (state.ownership.feed, state.ownership.coming)
         }
-        guard let feed else {
+        guard let (feed, coming) = ownership else {
             // The sender does not know that the message was accepted before: without this confirmation it would wait for ever if it
             // is its last.
             batch.envelopes.removeAll(keepingCapacity: true)
             batch.whenFinished = finished
             return
         }
-        var dropped: UInt64 = 0
+        var unrecorded: [Envelope] = coming.isEmpty ? [] : batch.envelopes.filter { coming[$0.shard] != nil }
+        var refused: [Envelope] = []
         batch.envelopes.removeAll { envelope in
             if feed.takes(envelope.shard, by: header.epoch) { return false }
-            if !feed.isDuplicate(envelope.shard, by: header.epoch) { dropped += 1 }
+            if feed.isDuplicate(envelope.shard, by: header.epoch) { unrecorded.append(envelope) } else { refused.append(envelope) }
             return true
         }
-        let taken = batch.envelopes.count
+        deliveries?.note(unrecorded: unrecorded)
+        let noteDelivery = deliveries?.prepare(header, from: ingest, envelopes: batch.envelopes, refused: refused)
+        let taken = batch.envelopes.count, dropped = UInt64(refused.count)
         state.withLock { state in
             state.datagrams += UInt64(taken)
             state.notOwned += dropped
@@ -258,8 +266,19 @@ final class RunningShards: Sendable {
         }
         batch.whenFinished = { [self] in
             if taken > 0 { state.withLock { _ = $0.unfinished.removeFirst() } }
+            // An empty batch finishes before those that precede it. The next message covers it.
+            if taken > 0 { noteDelivery?() }
             finished()
         }
+    }
+
+    /// Called with a message without datagrams, once the executors have processed all before it.
+    func noteProgress(_ header: EnvelopeMessage.Header, from ingest: UInt64) {
+        let isLatest = state.withLock { state in
+            defer { state.taken[ingest] = max(header.number, state.taken[ingest] ?? 0) }
+            return header.number >= state.taken[ingest] ?? 0
+        }
+        if isLatest { deliveries?.prepare(header, from: ingest)() }
     }
 
     /// Announces that no datagram with an arrival before `time` will follow from this ingest process. The shards' time advances

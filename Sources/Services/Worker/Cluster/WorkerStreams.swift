@@ -81,6 +81,13 @@ extension WorkerNode: StreamAcceptor {
                 passOn()
                 running.resumeHistoryOwnership(sentUnder: header.epoch, at: ShardExecutor.clockTime(announcing: header.time))
                 await running.advance(to: header.time, message: header.number, from: ingest)
+                running.noteProgress(header, from: ingest)
+                finished(header.number)
+            case .progress:
+                running.batches.giveBack(batch)
+                passOn()
+                await running.pool.drain()
+                running.noteProgress(header, from: ingest)
                 finished(header.number)
             }
         }

@@ -6,14 +6,15 @@ internal import QueryScope
 internal import Synchronization
 
 extension HistoryCoordinator {
-    /// Adds none if the present hosts hold the entire interval and no other installation had traffic in it, so such a
+    /// Adds none if the present hosts have all of the interval and no other installation had traffic in it, so such a
     /// query does not depend on the bucket.
     func addingArchives(to present: Surveys, for request: SurveyRequest) async throws -> Surveys {
         let wanted = request.interval.withHandoverMargin
         let recorded = wanted.clamped(to: past)
         let plan = ScanPlan(present, agents: .all, interval: recorded, outages: [], costMax: nil)
         let isShared = present.contains { !$0.survey.archivedElsewhere.isEmpty }
-        guard isShared || !plan.unrecorded(in: recorded, unreadable: Intervals()).isEmpty else { return present }
+        let isComplete = plan.incomplete.isEmpty && plan.unrecorded(in: recorded, unreadable: Intervals()).isEmpty
+        guard isShared || !isComplete else { return present }
 
         let listing = try await archives(besides: present)
         guard let listed = listing.archives?.filter({ $0.version.interval.overlaps(wanted) }) else {

@@ -5,6 +5,8 @@
 // entire hour. Otherwise the hour is *split*: each host adds up the polls that belong to it, and the coordinator merges
 // those sums.
 //
+// The same applies where a replica lacks datagrams, and others are read for a part of the hour.
+//
 // Releases up to 0.6 have retained no polls. Their hours remain divided by time, so their bills do not change.
 
 struct HourOwners {
@@ -29,7 +31,10 @@ struct HourOwners {
         self.times = times
         self.candidates = candidates
         self.surveys = surveys
-        let hours: Intervals = Set(candidates.map(\.host)).reduce(Intervals()) {
+        let short: [Range<Int64>] = candidates.filter { $0.shortfall != .none }.map {
+            max(0, $0.recorded.interval.lowerBound - HistorySnapshot.pollingMax)..<$0.recorded.interval.upperBound
+        }
+        let hours: Intervals = Set(candidates.map(\.host)).reduce(Intervals(union: short).clamped(to: interval)) {
             $0.union(surveys[$1].survey.hoursWithPolls.clamped(to: interval))
         }
         // The last polls of an hour arrive in the next one, so that is decided first.
@@ -39,16 +44,19 @@ struct HourOwners {
     private mutating func assign(_ hour: Range<Int64>) {
         let arrivals: Range<Int64> = PortHour.arrivals(for: hour)
         let readers: [Int] = times.indices.filter { times[$0].overlaps(arrivals) }
-        guard readers.count > 1, readers.contains(where: { hasPolls($0, of: hour) }) else { return }
+        guard readers.count > 1 else { return }
         let held: Intervals = readers.reduce(Intervals()) { $0.union(times[$1].clamped(to: arrivals)) }
         let overlapping: [ShardPreference.Candidate] = candidates.filter { $0.recorded.interval.overlaps(arrivals) }
-        let complete: [Int] = overlapping.map(\.host).filter { has($0, all: held, among: overlapping) }
+        let complete: [Int] = hosts(withAll: held, among: overlapping)
         let hasAllPolls: Bool = readers.allSatisfy { complete.contains($0) || hasPolls($0, of: hour) }
-        guard hasAllPolls else { return approximateHours.insert(hour) }
-        if let owner = complete.first {
+        let hasAnyPolls: Bool = readers.contains { hasPolls($0, of: hour) }
+        let shortfall: Shortfall = overlapping.map(\.shortfall).max() ?? .none
+        if let owner = complete.first, shortfall != .none || hasAnyPolls && hasAllPolls {
             undividedHours.insert(hour)
             return give(held.clamped(to: hour), to: owner)
         }
+        guard hasAnyPolls || shortfall.isKnown else { return }
+        guard hasAllPolls else { return approximateHours.insert(hour) }
 
         let usable: [ShardPreference.Candidate] = overlapping.filter {
             hasPolls($0.host, of: hour) && !avoidedTimes(of: $0.host).overlaps(arrivals)
@@ -68,6 +76,18 @@ struct HourOwners {
         return survey.withheld.union(survey.lastResort).union(survey.bypassed)
     }
 
+    /// The hosts that have recorded all these times, and lack nothing that another one has. The best comes first.
+    private func hosts(withAll held: Intervals, among candidates: [ShardPreference.Candidate]) -> [Int] {
+        var owners: [Int] = []
+        for host in candidates.map(\.host) where !owners.contains(host) { owners.append(host) }
+        owners.removeAll { !has($0, all: held, among: candidates) }
+        return [Shortfall.none, .suspected].flatMap { limit in
+            let full: [ShardPreference.Candidate] = candidates.filter { $0.shortfall <= limit }
+            let available = Intervals(union: candidates.filter { !$0.shortfall.isKnown }.map(\.recorded.interval))
+            return owners.filter { has($0, all: held.intersection(available), among: full) }
+        }
+    }
+
     private func has(_ host: Int, all wanted: Intervals, among candidates: [ShardPreference.Candidate]) -> Bool {
         let recorded = Intervals(union: candidates.filter { $0.host == host }.map(\.recorded.interval))
         return wanted.subtracting(recorded.subtracting(avoidedTimes(of: host))).isEmpty
@@ -76,10 +96,12 @@ struct HourOwners {
     /// The last moments of an ownership interval are used only if no other host has them.
     private mutating func divide(_ wanted: Intervals, among candidates: [ShardPreference.Candidate]) {
         var left: Intervals = wanted
-        for margin in [Self.inFlightMax, 0] {
-            for (host, recorded) in candidates {
-                let trusted = Intervals(from: recorded.interval.lowerBound, to: recorded.interval.upperBound - margin)
-                give(left.intersection(trusted), to: host)
+        let complete: [ShardPreference.Candidate] = candidates.filter { $0.shortfall == .none }
+        for (margin, tried) in [(Self.inFlightMax, complete), (0, candidates)] {
+            for candidate in tried {
+                let interval: Range<Int64> = candidate.recorded.interval
+                let trusted = Intervals(from: interval.lowerBound, to: interval.upperBound - margin)
+                give(left.intersection(trusted), to: candidate.host)
                 left = left.subtracting(trusted)
             }
         }

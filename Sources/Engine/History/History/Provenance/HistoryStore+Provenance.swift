@@ -94,6 +94,7 @@ extension HistoryStore.State {
     /// - Parameter stored: the time up to which open outages count.
     func currentMetadata(until stored: Int64) -> HistoryMetadata {
         var result = metadata
+        result.receipts = currentReceipts
         result.provenance.begin(run.installation, at: floor)
         result.provenance.add(active: Intervals(union: run.activePeriods.flatMap(\.times.ranges)))
         result.provenance.add(outages: run.openOutages.clamped(to: 0..<max(0, stored - result.timeline.last.offset)))

@@ -142,7 +142,8 @@ package final class HistoryCoordinator: Sendable {
 
     /// Hosts that do not respond or do not record are left out; what only they hold becomes a gap.
     func survey(_ request: SurveyRequest, of hosts: [any HistoryHost]) async throws -> Surveys {
-        try await withThrowingTaskGroup(of: (Int, Survey?, isDisabled: Bool).self) { group in
+        let present: Int64 = past.upperBound
+        return try await withThrowingTaskGroup(of: (Int, Survey?, isDisabled: Bool).self) { group in
             for (index, host) in hosts.enumerated() {
                 group.addTask {
                     do {
@@ -158,6 +159,8 @@ package final class HistoryCoordinator: Sendable {
             var disabled = 0
             for try await (index, survey, isDisabled) in group {
                 surveys[index] = survey
+                surveys[index]?.requestedAt = present
+                surveys[index]?.isForBill = request.billedHours != nil
                 if isDisabled { disabled += 1 }
             }
             guard hosts.isEmpty || disabled < hosts.count else { throw HistoryError.disabled }

@@ -12,7 +12,7 @@ package struct HistoryGap: Hashable, Sendable {
     package let interval: Range<Int64>
     /// Number of shards that are missing, of those that the query needs.
     package let shardCount: Int, neededCount: Int
-    /// Why stored data of the interval, or of a part of it, was not read; nil if none is known to exist.
+    /// Why data of the interval, or of a part of it, was not read or not stored; nil if none is known to exist.
     package var reason: String?
 }
 
@@ -51,6 +51,8 @@ package struct ScanPlan: Sendable {
     /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive
     /// are read.
     private(set) var outages = Intervals()
+    /// By needed shard: the times at which even its fullest replica is known to lack datagrams. They count as outages.
+    private(set) var incomplete: [Int: Intervals] = [:]
     private let shardCount: Int
     private var surveys: Surveys
     /// The hosts of `parts`, by their index in `surveys`.
@@ -134,10 +136,15 @@ package struct ScanPlan: Sendable {
         // The time that each host is read for and that it holds: a replica's costs are not incurred.
         var shares = Array(repeating: (read: 0.0, held: 0.0), count: surveys.count)
         let candidates = ShardPreference.candidates(in: surveys, shardCount: shardCount, needed: needed)
-        for (host, owned) in candidates {
+        for candidate in candidates {
+            let (host, owned) = (candidate.host, candidate.recorded)
             let taken = left[owned.shard].clamped(to: owned.interval).subtracting(surveys[host].survey.withheld)
             times[host][owned.shard].formUnion(taken)
             held.formUnion(taken)
+            if candidate.shortfall.isKnown, !taken.isEmpty {
+                incomplete[owned.shard, default: Intervals()].formUnion(taken)
+                outages.formUnion(taken)
+            }
             for range in taken.ranges { left[owned.shard].remove(range) }
             // A host without traffic is no substitute for an unreadable one that had some.
             if !unread.isEmpty {
@@ -152,18 +159,26 @@ package struct ScanPlan: Sendable {
     }
 
     package func hasApproximateHour(of agents: Set<IPAddress>, in times: Range<Int64>) -> Bool {
-        guard !approximateHours.isEmpty else { return false }
+        overlaps(approximateHours, of: agents, times)
+    }
+
+    package func lacksDatagrams(of agents: Set<IPAddress>, in times: Range<Int64>) -> Bool {
+        overlaps(incomplete, of: agents, times)
+    }
+
+    private func overlaps(_ byShard: [Int: Intervals], of agents: Set<IPAddress>, _ times: Range<Int64>) -> Bool {
+        guard !byShard.isEmpty else { return false }
         return identities.recordedAddresses(of: agents).contains { address in
-            approximateHours[Selection.shard(of: address, count: shardCount)]?.overlaps(times) ?? false
+            byShard[Selection.shard(of: address, count: shardCount)]?.overlaps(times) ?? false
         }
     }
 
-    /// Sets `splitHours`. Only the surveys for a query of usage list hours with polls.
+    /// Sets `splitHours`.
     private mutating func assignHoursOfUsage(_ times: inout [[Intervals]], among all: [ShardPreference.Candidate]) {
         splitHours = [:]
         undividedHours = [:]
         approximateHours = [:]
-        guard surveys.count > 1, surveys.contains(where: { !$0.survey.hoursWithPolls.isEmpty }) else { return }
+        guard surveys.count > 1, surveys.contains(where: \.survey.isForBill) else { return }
         for (shard, candidates) in Dictionary(grouping: all, by: \.recorded.shard) {
             let owners = HourOwners(times.map { $0[shard] }, candidates: candidates, surveys: surveys, in: interval)
             if !owners.undividedHours.isEmpty { undividedHours[shard] = owners.undividedHours }
@@ -317,9 +332,7 @@ package struct ScanPlan: Sendable {
     /// The gaps in order of time.
     /// - Parameter unreadable: counts as a gap of all shards.
     package func gaps(in interval: Range<Int64>, unreadable: Intervals = Intervals()) -> [HistoryGap] {
-        var incomplete = outages
-        incomplete.formUnion(unreadable)
-        return gaps(in: interval, ofAllShards: incomplete)
+        gaps(in: interval, ofAllShards: outages.union(unreadable))
     }
 
     /// The same without the outages: the times for which the history cannot be read.
@@ -335,7 +348,9 @@ package struct ScanPlan: Sendable {
                 changes[range.upperBound, default: 0] -= weight
             }
         }
-        let causes = parts.compactMap(\.host.gapCause) + surveys.flatMap(\.survey.gapCauses)
+        var causes = parts.compactMap(\.host.gapCause) + surveys.flatMap(\.survey.gapCauses)
+        let lacking: Intervals = incomplete.values.reduce(into: Intervals()) { $0.formUnion($1) }
+        causes.append(GapCause(times: lacking.intersection(common), reason: Shortfalls.reason))
         var gaps: [HistoryGap] = []
         var count = 0
         var start: Int64 = 0

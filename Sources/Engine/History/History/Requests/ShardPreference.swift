@@ -3,15 +3,26 @@
 internal import Bytes
 
 enum ShardPreference {
-    /// `host` is an index into the surveys.
-    typealias Candidate = (host: Int, recorded: RecordedInterval)
+    struct Candidate {
+        /// An index into the surveys.
+        let host: Int
+        var recorded: RecordedInterval
+        var shortfall = Shortfall.none
 
-    /// The primary comes first, because a replica may lag. Otherwise the interval that began last does: a worker knows
-    /// exactly from which datagram on it has a shard, but datagrams were still on their way when the previous one gave
-    /// it up.
+        func limited(to interval: Range<Int64>, shortfall: Shortfall) -> Candidate {
+            Candidate(
+                host: host, recorded: RecordedInterval(shard: recorded.shard, interval: interval), shortfall: shortfall)
+        }
+    }
+
+    /// The host that lacks least comes first. Among equals the primary does, because a replica may lag. Otherwise the
+    /// interval that began last does: a worker knows exactly from which datagram on it has a shard, but datagrams were
+    /// still on their way when the previous one gave it up.
     static func candidates(in surveys: Surveys, shardCount: Int, needed: Set<Int>) -> [Candidate] {
         let all: [Candidate] = surveys.enumerated().flatMap { host, one in
-            one.survey.ownershipIntervals.divided(from: one.survey.shardCount, into: shardCount).map { (host, $0) }
+            one.survey.ownershipIntervals.divided(from: one.survey.shardCount, into: shardCount).map {
+                Candidate(host: host, recorded: $0)
+            }
         }
         let originals = extendedToClusterStart(all.filter(\.recorded.isOriginal), surveys)
         let relevant = (originals + all.filter { !$0.recorded.isOriginal }).filter {
@@ -21,7 +32,11 @@ enum ShardPreference {
             guard a.recorded.isPrimary == b.recorded.isPrimary else { return a.recorded.isPrimary }
             return a.recorded.interval.lowerBound > b.recorded.interval.lowerBound
         }
-        let intactFirst = postponing(surveys.map(\.survey.lastResort), in: preferred)
+        let assessed: [Candidate] = Shortfalls.assess(preferred, surveys)
+        let complete: [Candidate] =
+            assessed.filter { $0.shortfall == .none } + assessed.filter { $0.shortfall == .suspected }
+        let fullestFirst: [Candidate] = assessed.filter(\.shortfall.isKnown).ordered { $0.shortfall < $1.shortfall }
+        let intactFirst = [complete, fullestFirst].flatMap { postponing(surveys.map(\.survey.lastResort), in: $0) }
         return postponing(surveys.map(\.survey.bypassed), in: intactFirst)
     }
 
@@ -29,9 +44,9 @@ enum ShardPreference {
     private static func postponing(_ times: [Intervals], in candidates: [Candidate]) -> [Candidate] {
         guard times.contains(where: { !$0.isEmpty }) else { return candidates }
         func parts(_ select: (Intervals, Intervals) -> Intervals) -> [Candidate] {
-            candidates.flatMap { host, recorded in
-                select(Intervals(recorded.interval), times[host]).ranges.map {
-                    (host, RecordedInterval(shard: recorded.shard, interval: $0))
+            candidates.flatMap { candidate in
+                select(Intervals(candidate.recorded.interval), times[candidate.host]).ranges.map {
+                    candidate.limited(to: $0, shortfall: candidate.shortfall)
                 }
             }
         }
@@ -47,7 +62,8 @@ enum ShardPreference {
         var present = Intervals()
         var byInstallation: [Installation: Intervals] = [:]
         var installations: [Installation] = []
-        for (host, recorded) in originals {
+        for original in originals {
+            let (host, recorded) = (original.host, original.recorded)
             let runs = hasArchives ? surveys[host].survey.runs : []
             let installation = runs.last { $0.times.overlaps(recorded.interval) }?.installation ?? .unidentifiedCluster
             installations.append(installation)

@@ -64,8 +64,15 @@ package struct SurveyRequest: HistoryRequest {
         survey.summaries = offered
         survey.archivedElsewhere = context.store.foreignTraffic.clamped(to: interval)
         survey.outages = snapshot.metadata.provenance.outages.clamped(to: interval)
-        survey.runs = context.store.runs.filter { $0.times.overlaps(fromStart) }.map {
+        let runs: [RecordedRun] = context.store.runs.filter { $0.times.overlaps(fromStart) }
+        survey.runs = runs.map {
             RecordedRun(installation: $0.installation, times: $0.times, active: $0.active.clamped(to: interval))
+        }
+        survey.receipts = context.store.receipts.clamped(
+            to: interval.withHandoverMargin, ambiguous: snapshot.timeline.repeatedTimes)
+        let withoutReceipts: Range<Int64> = interval.clamped(to: 0..<survey.receipts.unknownUntil)
+        if !withoutReceipts.isEmpty {
+            survey.silences = Intervals(union: runs.flatMap(\.silences.ranges)).clamped(to: withoutReceipts)
         }
         let layers = reading == .ports || reading == .usage ? Layer.ports : DatagramForm.compact.layers
         survey.lastResort = snapshot.unwrittenTimes(of: layers).clamped(to: interval).subtracting(summarized)
@@ -164,9 +171,16 @@ package struct Survey: Sendable {
     var archivedElsewhere = Intervals()
     /// The billed hours that the host has recorded only in part, and whose single polls it has.
     var hoursWithPolls = Intervals()
+    var receipts = Receipts()
+    /// Of the times without receipts, those at which datagrams had stopped arriving.
+    var silences = Intervals()
 
     // The coordinator sets the remaining properties.
 
+    /// The present, before the host was surveyed.
+    var requestedAt: Int64 = historyTimeMax
+    /// Whether the request had ``SurveyRequest/billedHours``.
+    var isForBill = false
     /// The times that must not be read from the host.
     var withheld = Intervals()
     /// The times that are read although some agents are damaged.
@@ -213,6 +227,8 @@ extension Survey: WireCodable {
         writer.write(outages)
         writer.write(archivedElsewhere)
         writer.write(hoursWithPolls)
+        writer.write(receipts)
+        writer.write(silences)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -226,5 +242,7 @@ extension Survey: WireCodable {
         outages = try reader.value()
         archivedElsewhere = try reader.value()
         hoursWithPolls = try reader.value()
+        receipts = try reader.value()
+        silences = try reader.value()
     }
 }

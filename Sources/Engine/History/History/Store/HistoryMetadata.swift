@@ -6,6 +6,7 @@ package import Wire
 package struct HistoryMetadata: Sendable {
     var ownership = RecordedIntervals()
     var provenance = Provenance()
+    var receipts = Receipts()
     var timeline = Timeline()
     private var originalPins: [IPAddress: Intervals] = [:], compactPins: [IPAddress: Intervals] = [:]
     private var originalPinLevels: [IPAddress: PinLevels] = [:], compactPinLevels: [IPAddress: PinLevels] = [:]
@@ -55,6 +56,7 @@ extension HistoryMetadata {
         writer.write(usageUntil)
         writer.write(provenance)
         writer.write(gapsFilledUntil)
+        writer.write(receipts)
     }
 
     /// - Parameter format: the version of the history directory.
@@ -75,6 +77,11 @@ extension HistoryMetadata {
         if format > 4 {
             provenance = try reader.value()
             gapsFilledUntil = try reader.value()
+        }
+        if format > 5 {
+            receipts = try reader.value()
+        } else if let end = ownership.endedTimes.bounds?.upperBound {
+            receipts.unknownUntil = min(max(0, min(end, historyTimeMax) - timeline.last.offset), historyTimeMax)
         }
         guard rolledUntil.count == Layer.ports.count,
             (rolledUntil + [expiredUntil, usageUntil, gapsFilledUntil]).allSatisfy((0...historyTimeMax).contains)

@@ -18,6 +18,9 @@ extension HistoryStore {
             state.metadata.expiredUntil = until
             state.metadata.ownership.expire(before: until)
             state.metadata.provenance.expire(before: until, timeline)
+            if until > 0, let retained = timeline.clockTimes(Intervals(from: until, to: historyTimeMax)).bounds {
+                state.metadata.receipts.expire(before: retained.lowerBound)
+            }
             for layer in 0..<Layer.count {
                 let expiry = state.metadata.expiry(of: layer, at: until)
                 while let oldest = state.layers[layer].oldest, oldest.end <= expiry { state.evict(from: layer) }
