@@ -50,9 +50,10 @@ private final class LaggingWorker {
 
     /// Hash of the shard's state after everything has been settled for the given time.
     func hash(of shard: Int, at time: Int64) async -> UInt64 {
-        await pool.executor(of: shard).run(on: ShardSet([shard])) { shards in
-            shards[0].settle(advanced: time, swept: time)
-            return shards[0].stateHash
+        let index = shard / pool.executors.count
+        return await pool.executor(of: shard).run { shards in
+            shards[index].settle(advanced: time, swept: time)
+            return shards[index].stateHash
         }
     }
 }

@@ -252,9 +252,14 @@ package final class MemberLink: Sendable {
     }
 
     private func receiveOrder(on stream: MessageStream) async throws(PeerError) -> MemberOrder {
-        guard let order: MemberOrder = try await stream.receive() else { throw PeerError(.closed, "closed by the coordinator") }
+        guard let order: MemberOrder = try await stream.receive(within: MemberLink.greetingDeadline) else {
+            throw PeerError(.closed, "closed by the coordinator")
+        }
         return order
     }
+
+    /// A new leader loads its state before it admits members.
+    private static let greetingDeadline = Duration.seconds(30)
 
     private static let otherShards = PeerError(
         .refused, "the cluster's shard count changed after this process joined: restart the process")

@@ -56,6 +56,10 @@ extension MessageStream {
     /// - Throws: `PeerError`, also when the message cannot be decoded.
     package func receive<Value: WireCodable>(_ type: Value.Type = Value.self) async throws(PeerError) -> Value? {
         guard let message = try await receive() else { return nil }
+        return try decode(message) as Value
+    }
+
+    func decode<Value: WireCodable>(_ message: ByteBuffer) throws(PeerError) -> Value {
         do throws(WireError) {
             return try Value(wireBytes: Array(buffer: message), .tagged)
         } catch {

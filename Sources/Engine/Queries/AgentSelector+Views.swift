@@ -30,6 +30,16 @@ extension AgentSelector {
     }
 }
 
+extension AgentSelector {
+    /// nil unless it selects by address only.
+    fileprivate var addresses: Set<IPAddress>? {
+        guard case .listed(let addresses, let names) = base, names.isEmpty else { return nil }
+        return addresses
+    }
+
+    var listsFewAgents: Bool { addresses.map { $0.count <= 16 } ?? false }
+}
+
 extension AgentView {
     fileprivate func hasName(among names: Set<String>) -> Bool {
         func isListed(_ name: String?) -> Bool {
@@ -52,12 +62,14 @@ extension [Shard] {
     package func forEachView(
         of selector: AgentSelector, at instant: Instant, reading parts: AgentParts = .none, _ body: (AgentView) -> Void
     ) {
-        guard case .listed(let addresses, let names) = selector.base, names.isEmpty else {
+        // Each address is looked up in each shard, which for a long list takes longer than testing each agent.
+        guard let addresses = selector.addresses, selector.listsFewAgents || addresses.count * count < queriedAgentCount
+        else {
             return forEachView(at: instant, reading: parts) { if selector.selects($0) { body($0) } }
         }
         for address in addresses.ordered() {
             for shard in self {
-                guard let agent = shard.agents[address] else { continue }
+                guard let agent = shard.queriedAgent(address) else { continue }
                 let view = AgentView(agent, at: instant, of: shard)
                 if view.isVisible, selector.selects(view) { body(view) }
                 break

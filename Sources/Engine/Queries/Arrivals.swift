@@ -48,6 +48,7 @@ package struct KeyArrivalQuery: GatheredQuery {
     package init() {}
 
     package static let number: UInt8 = 7
+    package var sliceSize: SliceSize { .undivided }
 
     package func answer(of shards: [Shard], at instant: Instant) -> Arrivals {
         merge(shards.map { Arrivals(byName: $0.arrivalsOfKeys) })

@@ -26,7 +26,7 @@ package struct DeviceQuery: GatheredQuery {
     }
 
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
-        var answer = Answer(shardCount: shards.count)
+        var answer = Answer(shardCount: shards.beginningInSlice.count)
         shards.forEachView(of: agents, at: instant) { view, omittedPorts in
             var device = view.deviceState(allPorts: true, withSeries: includesSeries)
             let omitted = Set(omittedPorts)

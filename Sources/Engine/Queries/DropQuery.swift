@@ -8,6 +8,7 @@ package struct DropQuery: GatheredQuery {
     package init() {}
 
     package static let number: UInt8 = 12
+    package var sliceSize: SliceSize { .undivided }
 
     package func answer(of shards: [Shard], at instant: Instant) -> Dropped { merge(shards.map(\.dropped)) }
 

@@ -22,8 +22,8 @@ package struct FabricQuery: GatheredQuery {
     package static let number: UInt8 = 40
 
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
-        var answer = Answer(shardCount: shards.count)
-        answer.devices.reserveCapacity(shards.reduce(0) { $0 + $1.agents.count })
+        var answer = Answer(shardCount: shards.beginningInSlice.count)
+        answer.devices.reserveCapacity(shards.queriedAgentCount)
         shards.forEachView(at: instant, reading: .fabric) { view in
             answer.sourceCount += view.agent.sources.count
             answer.devices.append(view.deviceState(allPorts: allPorts))

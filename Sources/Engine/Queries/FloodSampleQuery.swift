@@ -10,6 +10,7 @@ package struct FloodSampleQuery: GatheredQuery {
     package init(_ poll: SamplePoll) { self.poll = poll }
 
     package static let number: UInt8 = 21
+    package var sliceSize: SliceSize { .undivided }
 
     package func answer(of shards: [Shard], at instant: Instant) -> SampleBatch {
         shards.reduce(into: SampleBatch()) { $0.merge($1.takeFloodSamples(poll, at: instant)) }

@@ -14,10 +14,13 @@ package protocol GatheredQuery: WireCodable, Hashable, Sendable {
     /// Identifies the query in messages. Clusters are upgraded node by node, so it must never change or be reused.
     static var number: UInt8 { get }
 
+    /// A query that does not read agents must be `undivided`.
+    var sliceSize: SliceSize { get }
+
     /// What a worker with only these agents needs of the query, so that requests do not grow with the cluster.
     func part(forAgents isIncluded: (IPAddress) -> Bool) -> Self
 
-    /// The answer of one thread's shards.
+    /// The answer of a slice of one thread's shards; see ``ShardSlices``.
     func answer(of shards: [Shard], at instant: Instant) -> Answer
 
     /// Merges answers; the result must not depend on their order.
@@ -28,6 +31,7 @@ package protocol GatheredQuery: WireCodable, Hashable, Sendable {
 }
 
 extension GatheredQuery {
+    package var sliceSize: SliceSize { .small }
     package func part(forAgents isIncluded: (IPAddress) -> Bool) -> Self { self }
     package func sorted(_ answer: Answer) -> Answer { answer }
 }

@@ -26,10 +26,14 @@ package struct MetricQuery: Hashable, Sendable {
     }
 
     /// Whether a data source of a selected agent counts for a measured metric.
-    fileprivate func selects(_ view: AgentView, source: Int, for place: Int) -> Bool {
+    /// - Parameter verdicts: those for the agent's data sources so far, so that a filter is not evaluated again for each metric.
+    fileprivate func selects(_ view: AgentView, source: Int, for place: Int, _ verdicts: inout [Bool?]) -> Bool {
         if countsAll { return true }
         if let wanted = measured[place].reference.source, wanted != view.agent.sources[source] { return false }
-        return agents.selects(view, source: source) && filter.selects(view, source: source)
+        if verdicts.isEmpty { verdicts.append(contentsOf: repeatElement(nil, count: view.agent.sources.count)) }
+        let isSelected = verdicts[source] ?? (agents.selects(view, source: source) && filter.selects(view, source: source))
+        verdicts[source] = isSelected
+        return isSelected
     }
 
     private static func measured(by terms: [MetricTerm]) -> [MeasuredMetric] {
@@ -82,9 +86,11 @@ extension [Shard] {
         var measurement = query.emptyMeasurement
         let metrics = query.measured.map(\.reference.metric)
         let flows = metrics.map { first?.flow(named: $0.name) }
+        var verdicts: [Bool?] = []
         forEachView(of: query.agents, at: instant, reading: AgentParts(metrics, flows: flows)) { view in
+            if !verdicts.isEmpty { verdicts.removeAll(keepingCapacity: true) }
             view.forEachReading(of: metrics, flows: flows) { place, source, reading in
-                guard query.selects(view, source: source, for: place) else { return }
+                guard query.selects(view, source: source, for: place, &verdicts) else { return }
                 measurement.partials[place].add(reading, agent: view.agent.address, source: view.agent.sources[source])
                 if query.measured[place].needs.contains(.values), case .number(let number) = reading.value {
                     measurement.snapshots[place].add(number)

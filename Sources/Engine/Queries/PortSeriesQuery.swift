@@ -20,7 +20,7 @@ package struct PortSeriesQuery: GatheredQuery {
     }
 
     package func answer(of shards: [Shard], at instant: Instant) -> Answer {
-        var answer = Answer(shardCount: shards.count)
+        var answer = Answer(shardCount: shards.beginningInSlice.count)
         shards.forEachView(of: ports, at: instant) { view, ifIndexes in
             answer.devices.append(view.deviceState(allPorts: true, among: Set(ifIndexes)))
         }

@@ -8,17 +8,20 @@ package import ShardEngine
 
 /// The position of one executor's shards in a row query. Unsorted rows are read agent by agent when they are requested, so only
 /// the agents' addresses are stored. Sorted rows need the order of all rows first, which takes 40 bytes per row.
-package struct RowCursor: Sendable {
+package struct RowCursor: PageCursor {
     package let query: RowQuery
     package let instant: Instant
-    /// For unsorted queries: all agents.
-    private var agents: [IPAddress]?
-    /// For sorted queries: the places of all rows.
-    private var places: [Place]?
+    private var slices = ShardSlices()
+    package private(set) var isSorted = false
+    /// For unsorted queries: the selected agents.
+    private var agents: [IPAddress] = []
+    /// For sorted queries: the rows without their cells while they are selected, and then only their places.
+    private var candidates: [Row] = [], places: [Place] = []
+    /// The sort key of the last row that can still be part of the answer.
+    private var worst: MetricValue?
     /// Number of agents or rows that are done. The lists themselves do not change, since a cursor is copied for each page.
     private var doneCount = 0
-    private var isDone = false
-    /// For each agent the index of its shard.
+    /// For each selected agent the index of its shard.
     private var homes: [IPAddress: Int] = [:]
 
     /// Approximate number of rows per page, since pages end with an agent.
@@ -29,21 +32,30 @@ package struct RowCursor: Sendable {
         self.instant = instant
     }
 
-    /// The next page of rows of an executor's shards; nil when there are no more.
-    /// - Parameter shards: must be the same in each call.
-    package mutating func next(in shards: [Shard]) -> [Row]? {
-        guard !isDone else { return nil }
-        if homes.isEmpty {
-            for (place, shard) in shards.enumerated() { for address in shard.agents.keys { homes[address] = place } }
+    package mutating func select(in shards: [Shard], until isTurnOver: () -> Bool) -> Bool {
+        var slices = slices
+        slices.forEachView(of: query.agents, in: shards, at: instant, until: isTurnOver) { view, shard in
+            homes[view.agent.address] = shard
+            if let order = query.order { addCandidates(of: view, order) } else { agents.append(view.agent.address) }
         }
-        let page = query.order.map { nextSorted($0, in: shards) } ?? nextInPlaceOrder(in: shards)
-        isDone = page.isEmpty
-        return isDone ? nil : page
+        self.slices = slices
+        return slices.isDone
     }
 
-    private mutating func nextInPlaceOrder(in shards: [Shard]) -> [Row] {
-        let agents = agents ?? shards.views(of: query.agents, at: instant).map(\.agent.address).ordered()
-        self.agents = agents
+    package mutating func sort() {
+        agents = agents.ordered()
+        candidates.sort(by: query.precedes)
+        places = candidates.prefix(query.order?.limit ?? .max).map(\.place)
+        candidates = []
+        isSorted = true
+    }
+
+    package mutating func next(in shards: [Shard], until isTurnOver: () -> Bool) -> [Row]? {
+        let page = query.order == nil ? nextInPlaceOrder(in: shards, until: isTurnOver) : nextSorted(in: shards)
+        return page.isEmpty && doneCount == agents.count + places.count ? nil : page
+    }
+
+    private mutating func nextInPlaceOrder(in shards: [Shard], until isTurnOver: () -> Bool) -> [Row] {
         var rows: [Row] = [], size = 0
         while size < RowCursor.pageRows, doneCount < agents.count {
             let address = agents[doneCount]
@@ -53,13 +65,12 @@ package struct RowCursor: Sendable {
                 rows.append(row)
                 size += row.size
             }
+            if isTurnOver() { break }
         }
         return rows
     }
 
-    private mutating func nextSorted(_ order: RowOrder, in shards: [Shard]) -> [Row] {
-        let places = places ?? sortedPlaces(order, in: shards)
-        self.places = places
+    private mutating func nextSorted(in shards: [Shard]) -> [Row] {
         var rows: [Row] = [], size = 0
         while size < RowCursor.pageRows, doneCount < places.count {
             let place = places[doneCount]
@@ -79,24 +90,17 @@ package struct RowCursor: Sendable {
         return AgentView(agent, at: instant, of: shards[home])
     }
 
-    /// All places in order; with a limit, only that many.
-    private func sortedPlaces(_ order: RowOrder, in shards: [Shard]) -> [Place] {
-        var rows: [Row] = []
-        /// The sort key of the last row that can still be part of the answer.
-        var worst: MetricValue?
-        shards.forEachView(of: query.agents, at: instant) { view in
-            query.forEachKey(order, view) { source, key in
-                if let worst, order.puts(worst, before: key) { return }
-                if let row = query.row(view, source: source, hostName: nil) { rows.append(row.withoutCells) }
-            }
-            if let limit = order.limit, rows.count > 2 * limit {
-                rows.sort(by: query.precedes)
-                rows.removeLast(rows.count - limit)
-                worst = rows.last?.key
-            }
+    /// With a limit, it retains only rows that can be among the first.
+    private mutating func addCandidates(of view: AgentView, _ order: RowOrder) {
+        let query = query
+        query.forEachKey(order, view) { source, key in
+            if let worst, order.puts(worst, before: key) { return }
+            if let row = query.row(view, source: source, hostName: nil) { candidates.append(row.withoutCells) }
         }
-        rows.sort(by: query.precedes)
-        return rows.prefix(order.limit ?? .max).map(\.place)
+        guard let limit = order.limit, candidates.count > 2 * limit else { return }
+        candidates.sort(by: query.precedes)
+        candidates.removeLast(candidates.count - limit)
+        worst = candidates.last?.key
     }
 }
 

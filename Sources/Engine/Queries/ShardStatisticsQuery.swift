@@ -35,7 +35,7 @@ package struct ShardStatisticsQuery: GatheredQuery {
 
     package func answer(of shards: [Shard], at instant: Instant) -> ShardBooks {
         var books = ShardBooks()
-        for shard in shards { books.counters.add(shard.counters) }
+        for shard in shards.beginningInSlice { books.counters.add(shard.counters) }
         shards.forEachView(at: instant) { _ in books.agentCount += 1 }
         return books
     }

@@ -10,12 +10,18 @@ package struct RowFilter: Hashable, Sendable {
         package let patterns: [Pattern]
         /// Set if the name is that of a label, as in `label.site`.
         package let label: String?
+        /// nil for a few patterns, which are faster one by one.
+        private let index: PatternIndex?
 
         package init(metric: MetricName, patterns: [Pattern]) {
             self.metric = metric
             self.patterns = patterns
             label = LabelSelector.labelName(in: metric.name)
+            index = patterns.count > 2 ? PatternIndex(patterns) : nil
         }
+
+        /// Whether any of the patterns matches.
+        package func matches(_ value: MetricValue) -> Bool { index?.matches(value) ?? patterns.contains { $0.matches(value) } }
     }
 
     package let conditions: [Condition]
@@ -42,8 +48,8 @@ package struct RowFilter: Hashable, Sendable {
 /// so that `1e9` finds `1000000000`.
 package struct Pattern: Hashable, Sendable {
     package let text: String
-    private let number: Double?
-    private let isPlain: Bool
+    let number: Double?
+    let isPlain: Bool
 
     package init(_ text: String) {
         self.text = text

@@ -15,6 +15,8 @@ package final class Shard {
     /// Whether there is a topology, and whether processing a datagram may have to look up names. Stored as flags because every
     /// flow sample reads them.
     private(set) var hasTopology = false, asksNames = false
+    /// Whether there is a `slice`. Every query reads this, and here it takes no further cache line.
+    private(set) var isSliced = false
     package let catalogue: Catalogue
     package internal(set) var agents: [IPAddress: Agent] = [:] {
         didSet {
@@ -69,6 +71,8 @@ package final class Shard {
     let room: AgentQuota
     /// Number of this shard's agents that `room` has counted.
     private var countedAgents = 0
+    /// Set while a query sees only some of the agents; see ``ShardSlices``.
+    var slice: AgentSlice? { didSet { isSliced = slice != nil } }
 
     /// Datagrams may have arrivals up to this much earlier than previous ones: from another node's clock, or in merged
     /// captures. Unit: nanoseconds.

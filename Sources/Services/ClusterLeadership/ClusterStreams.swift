@@ -44,10 +44,12 @@ package struct ClusterStreams: StreamAcceptor {
         }
         guard stream.path == ClusterPath.forward else { return try await leader.serve(stream) }
         guard let forwarded: ForwardedRequest = try await stream.receive() else { return }
-        let response = await respond(forwarded.request, stream)
+        let response = try await stream.sendingKeepalives { await respond(forwarded.request, stream) }
         if stream.headers[ForwardedDownload.field] != nil { return try await ForwardedDownload.send(response, on: stream) }
-        try await stream.send(
-            try await ForwardedResponse(response, definitionsVersion: node.definitionsVersion), compress: true)
+        let message = try await stream.sendingKeepalives {
+            try await ForwardedResponse(response, definitionsVersion: node.definitionsVersion)
+        }
+        try await stream.send(message, compress: true)
     }
 
     private func referral(to leader: PeerTarget?, on stream: MessageStream) -> StreamRefusal {

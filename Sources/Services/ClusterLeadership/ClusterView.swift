@@ -74,6 +74,7 @@ package final class ClusterView: Sendable {
         var newest: ShardMap?
         var hosts = HostSet(hosts: [], shardCount: 0)
         var clients: [ShardMap.Worker: PeerClient] = [:]
+        var historyHosts: [ShardMap.Worker: RemoteHistoryHost] = [:]
         /// By address.
         var departing: [String: DepartingHistoryHost] = [:]
         var snapshot: ClusterSnapshot?
@@ -85,10 +86,6 @@ package final class ClusterView: Sendable {
         var losses: [UInt64: ContinuousClock.Instant] = [:]
         /// Time until the metrics of lost shards are back.
         var warmingTime = ClusterView.warmingTimeMin
-
-        func historyHost(_ worker: ShardMap.Worker) -> RemoteHistoryHost? {
-            clients[worker].map { RemoteHistoryHost(client: $0, name: worker.name) }
-        }
     }
 
     /// - Parameter clock: set to the time of the sources: that of fast replayed captures, or else the machine's.
@@ -113,7 +110,7 @@ package final class ClusterView: Sendable {
     /// All workers, also those without shards: history does not move.
     package var historyHosts: [any HistoryHost] {
         state.withLock { state in
-            let present: [any HistoryHost] = (state.map?.workers ?? []).compactMap(state.historyHost)
+            let present: [any HistoryHost] = (state.map?.workers ?? []).compactMap { state.historyHosts[$0] }
             return present + state.departing.values.filter { !$0.isGone }
         }
     }
@@ -207,9 +204,13 @@ package final class ClusterView: Sendable {
             let addresses = Set(map.workers.map(\.address))
             state.departing = state.departing.filter { !$0.value.isGone && !addresses.contains($0.key) }
             for worker in formerWorkers where !addresses.contains(worker.address) {
-                state.departing[worker.address] = state.historyHost(worker).map(DepartingHistoryHost.init)
+                state.departing[worker.address] = state.historyHosts[worker].map(DepartingHistoryHost.init)
             }
             state.clients = clients
+            state.historyHosts = state.historyHosts.filter { clients[$0.key] != nil }
+            for (worker, client) in clients where state.historyHosts[worker] == nil {
+                state.historyHosts[worker] = RemoteHistoryHost(client: client, name: worker.name)
+            }
             state.hosts = HostSet(
                 hosts: map.primaries.compactMap { worker, shards in
                     clients[worker].map { host(worker, shards, $0, in: map, clients) }

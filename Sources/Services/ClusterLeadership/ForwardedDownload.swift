@@ -21,7 +21,7 @@ enum ForwardedDownload {
         header.body = .empty
         try await stream.send(ForwardedResponse(header, definitionsVersion: 0))
         do {
-            while let piece = try await body.next() {
+            while let piece = try await stream.sendingKeepalives(during: { try await body.next() }) {
                 if piece.readableBytes > 0 { try await stream.send(Piece(bytes: Array(buffer: piece))) }
             }
             try await stream.send(Piece(bytes: []))
@@ -35,7 +35,7 @@ enum ForwardedDownload {
         var response = first.response
         guard first.body.isEmpty else { return response }
         let body = HTTPBodyStream {
-            guard let piece: Piece = try await stream.receive() else {
+            guard let piece: Piece = try await stream.receive(within: ForwardedRequest.deadline) else {
                 throw PeerError(.closed, "the leader has aborted the response")
             }
             return piece.bytes.isEmpty ? nil : ByteBuffer(bytes: piece.bytes)

@@ -8,6 +8,10 @@ internal import Wire
 struct ForwardedRequest: WireCodable {
     var request: HTTPRequest
 
+    /// The leader sends keepalives, so this limits neither long polls nor scans. Queries can occupy its thread pool for
+    /// several seconds.
+    static let deadline = Duration.seconds(30)
+
     /// Header fields that influence the response; the others only concern the connection between the client and this
     /// coordinator.
     private static let passedFields = ["accept", "content-type", "if-none-match", "weir-require"]

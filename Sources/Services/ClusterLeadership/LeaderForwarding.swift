@@ -51,10 +51,11 @@ package struct LeaderForwarding: Sendable {
         var headers = caller
         if isDownload { headers.add(ForwardedDownload.field, "true") }
         do {
-            let stream = try await client.open(ClusterPath.forward, headers: headers)
-            try await stream.send(ForwardedRequest(request))
+            let deadline = ForwardedRequest.deadline
+            let stream = try await client.open(
+                ClusterPath.forward, headers: headers, sending: ForwardedRequest(request), within: deadline)
             stream.finish()
-            guard let answer: ForwardedResponse = try await stream.receive() else {
+            guard let answer: ForwardedResponse = try await stream.receive(within: deadline) else {
                 throw PeerError(.closed, "no response")
             }
             election.noteWorkingLeader()

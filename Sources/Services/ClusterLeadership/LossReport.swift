@@ -8,12 +8,12 @@ internal import Transport
 enum LossReport {
     /// An `Outbox` without records up, a confirmation down.
     static let path = "/weir/losses"
+    private static let deadline = Duration.seconds(10)
 
     /// Tries once, so that nothing is counted twice.
     static func send(_ losses: Outbox, to leader: PeerClient) async {
-        guard let stream = try? await leader.open(path) else { return }
-        try? await stream.send(losses)
-        _ = try? await stream.receive(Bool.self)
+        guard let stream = try? await leader.open(path, sending: losses, within: deadline) else { return }
+        _ = try? await stream.receive(Bool.self, within: deadline)
     }
 
     static func receive(_ stream: MessageStream, into sequencer: EventSequencer) async throws {

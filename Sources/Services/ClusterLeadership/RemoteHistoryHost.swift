@@ -9,30 +9,60 @@ internal import Synchronization
 internal import Transport
 internal import Wire
 
-struct RemoteHistoryHost: HistoryHost {
-    let client: PeerClient
+final class RemoteHistoryHost: HistoryHost {
+    /// After a timeout, only one request at a time waits for the worker. Otherwise all queries would, and fill their
+    /// slots, although replicas can respond.
+    private enum Responsiveness { case responsive, silent, beingProbed }
+
+    private let client: PeerClient
     let name: String
+    private let responsiveness = Mutex(Responsiveness.responsive)
+
+    /// A scan may take any time, as long as the worker sends keepalives.
+    private static let deadline = Duration.seconds(8)
+
+    init(client: PeerClient, name: String) {
+        self.client = client
+        self.name = name
+    }
 
     var nodeName: String? { name }
 
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-        // A scan has no time limit: the connection's pings detect a dead worker.
-        let reply: HistoryReply<Request.Response>?
+        guard admitRequest() else { throw HostUnavailable(host: name, why: PeerError.deadlineExceeded.description) }
+        let answer: Answer<HistoryReply<Request.Response>>?
         do throws(PeerError) {
-            let stream = try await client.open(ClusterPath.history)
-            try await stream.send(AnyHistoryRequest(request))
-            reply = try await stream.receive()
+            let message = AnyHistoryRequest(request)
+            let stream = try await client.open(ClusterPath.history, sending: message, within: Self.deadline)
+            answer = try await stream.receive(within: Self.deadline)
             stream.finish()
         } catch {
-            if Task.isCancelled { throw CancellationError() }
+            note(error)
+            try Task.checkCancellation()
             throw HostUnavailable(host: name, why: error.description)
         }
-        switch reply {
-        case .response(let response, let scanNanoseconds)?:
+        responsiveness.withLock { $0 = .responsive }
+        switch answer {
+        case .part(.response(let response, let scanNanoseconds))?:
             if let scanNanoseconds { CPUMeter.current?.addScan(nanoseconds: scanNanoseconds, at: name) }
             return response
-        case .failure(let error)?: throw error
-        case nil: throw HostUnavailable(host: name, why: "closed the stream before the response was complete")
+        case .part(.failure(let error))?: throw error
+        case .refused(let why)?: throw HostUnavailable(host: name, why: why)
+        case .older?, nil: throw HostUnavailable(host: name, why: "closed the stream before the response was complete")
+        }
+    }
+
+    private func note(_ error: PeerError) {
+        responsiveness.withLock { state in
+            let isUndecided = error.reason == .cancelled && state != .responsive
+            state = error == .deadlineExceeded || isUndecided ? .silent : .responsive
+        }
+    }
+
+    private func admitRequest() -> Bool {
+        responsiveness.withLock { state in
+            guard state != .responsive else { return true }
+            return exchange(&state, with: .beingProbed) == .silent
         }
     }
 }

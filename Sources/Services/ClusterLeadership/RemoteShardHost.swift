@@ -25,7 +25,7 @@ struct RemoteShardHost: ShardHost {
     var shardCount: Int { shards.count }
     var alternatives: [any ShardHost] { replicas }
 
-    /// Time limit for one round of an answer, which normally takes milliseconds.
+    /// Time limit for one round of an answer, which normally takes milliseconds. It begins again whenever the worker makes progress.
     private static let deadline = Duration.seconds(3)
 
     func measure(_ query: MetricQuery, at instant: Instant) async throws -> any Measurement {
@@ -64,7 +64,7 @@ struct RemoteShardHost: ShardHost {
     private func open<Part: WireCodable & Sendable>(
         _ question: Question, at instant: Instant
     ) async throws -> (MessageStream, Part) {
-        try await inTime {
+        try await failingAsUnavailable {
             let stream = try await openStream(question, at: instant)
             guard let part: Part = try await receive(from: stream) else {
                 throw unavailable("closed the stream before the response was complete")
@@ -74,19 +74,19 @@ struct RemoteShardHost: ShardHost {
     }
 
     fileprivate func openStream(_ question: Question, at instant: Instant) async throws -> MessageStream {
-        let stream = try await client.open(ClusterPath.ask)
+        let ask = Ask(epoch: epoch, shards: shards, instant: instant, question: question)
+        let stream = try await client.open(ClusterPath.ask, sending: ask, within: RemoteShardHost.deadline)
         if let dropped = stream.headers[ClusterPath.droppedField].flatMap(Dropped.init(text:)) {
             Completeness.current?.note(dropped, by: name)
         }
         if let count = stream.headers[ClusterPath.missingIngestField].flatMap({ Int($0) }) {
             Completeness.current?.note(missingIngestNodes: count)
         }
-        try await stream.send(Ask(epoch: epoch, shards: shards, instant: instant, question: question))
         return stream
     }
 
     fileprivate func receive<Part: WireCodable & Sendable>(from stream: MessageStream) async throws -> Part? {
-        switch try await stream.receive(Answer<Part>.self) {
+        switch try await stream.receive(Answer<Part>.self, within: RemoteShardHost.deadline) {
         case .part(let part)?: return part
         case .refused(let why)?: throw unavailable(why)
         case .older(let epoch)?:
@@ -100,8 +100,8 @@ struct RemoteShardHost: ShardHost {
     fileprivate func next<Part: WireCodable & Sendable>(
         _ stream: MessageStream, _ request: some WireCodable & Sendable
     ) async throws -> Part {
-        try await inTime {
-            try await stream.send(request)
+        try await failingAsUnavailable {
+            try await withDeadline(RemoteShardHost.deadline) { () throws(PeerError) in try await stream.send(request) }
             guard let part: Part = try await receive(from: stream) else {
                 throw unavailable("closed the stream before the response was complete")
             }
@@ -109,20 +109,12 @@ struct RemoteShardHost: ShardHost {
         }
     }
 
-    /// Runs `body` within the time limit. All errors become the same one for the query: this host does not answer.
-    fileprivate func inTime<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
+    /// All errors become the same one for the query: this host does not answer.
+    fileprivate func failingAsUnavailable<Value: Sendable>(_ body: @Sendable () async throws -> Value) async throws -> Value {
         do {
-            return try await withThrowingTaskGroup(of: Value.self) { group in
-                group.addTask { try await body() }
-                group.addTask {
-                    try await Task.sleep(for: RemoteShardHost.deadline)
-                    throw unavailable("timed out")
-                }
-                defer { group.cancelAll() }
-                guard let value = try await group.next() else { throw unavailable("sent no response") }
-                return value
-            }
+            return try await body()
         } catch let error as PeerError {
+            try Task.checkCancellation()
             throw unavailable(error.description)
         }
     }
@@ -172,7 +164,7 @@ private actor RemotePages<Page: WireCodable & Sendable> {
 
     func next() async throws -> Page? {
         let (host, question, instant, known) = (host, question, instant, stream)
-        let (stream, page): (MessageStream, Page?) = try await host.inTime {
+        let (stream, page): (MessageStream, Page?) = try await host.failingAsUnavailable {
             let stream = if let known { known } else { try await host.openStream(question, at: instant) }
             return (stream, try await host.receive(from: stream))
         }

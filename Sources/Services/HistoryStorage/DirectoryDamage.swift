@@ -1,4 +1,4 @@
-// The files of a directory that were found to be damaged or missing.
+// The faults of a directory: files that were found to be damaged or missing, and a disk that hangs.
 
 internal import Clocks
 internal import DataFiles
@@ -9,6 +9,7 @@ internal import Synchronization
 final class DirectoryDamage: Sendable {
     /// Held during a flush and while a segment is restored, so that no file is replaced while it grows or is evicted.
     let writing = Mutex(())
+    let activity = DiskActivity()
     private let path: String
     private let log: DamageLog
     /// The monotonic time at which each was found, by its number.
@@ -25,7 +26,12 @@ final class DirectoryDamage: Sendable {
 
     var numbers: Set<Int> { found.withLock { Set($0.keys) } }
 
+    func whileWriting(_ body: () throws -> Void) rethrows {
+        try activity.write { try writing.withLock { _ in try body() } }
+    }
+
     func note(_ error: any Error, reading name: String) {
+        guard !(error is StalledDisk) else { return }
         let failure = error as? SystemError
         log.note(failure.map { StoreError(cannot: "read it", $0) as any Error } ?? error, reading: "\(path)/\(name)")
         guard failure?.isResourceShortage != true, let number = Segment.number(ofFile: name) else { return }
@@ -41,6 +47,8 @@ final class DirectoryDamage: Sendable {
         let listed = Set(index.segments.joined().map(\.number))
         found.withLock { $0 = $0.filter { listed.contains($0.key) } }
     }
+
+    var stallError: String? { activity.isStalled ? "the disk of \(path) does not respond" : nil }
 
     func error(in index: SegmentIndex, now: Int64 = monotonicNow) -> String? {
         segmentError(in: index, now: now) ?? detailError(now: now)

@@ -78,7 +78,6 @@ package final class HistoryService: Sendable {
             compactions.add((), isDeferrable: false)
         }
         (self.store, self.logger) = (store, logger)
-        scans = ScanThreads(processMemoryMax: configuration.processMemoryMax, cores: configuration.executors)
         let period = configuration.retention.map { Int64($0) * 1_000_000_000 }
         var writer: SegmentWriter?
         if let path = configuration.directory {
@@ -93,13 +92,17 @@ package final class HistoryService: Sendable {
                 store.note(directoryError: "\(error)")
             }
         }
+        let activity = writer?.activity ?? DiskActivity()
+        scans = ScanThreads(
+            processMemoryMax: configuration.processMemoryMax, cores: configuration.executors, disk: activity)
         (isPersistent, clock) = (writer != nil, configuration.clock)
         let retention = period.map(Retention.init)
         if var settings = configuration.bucket, let writer {
             settings.openBytesMax = max(settings.openBytesMax, configuration.memoryMax / 8)
             settings.partBytes = writer.sizes.partBytes
             let bucket = HistoryBucket(
-                settings, directory: writer.directory, claim: writer.claim, retention: period, logger: logger
+                settings, directory: writer.directory, activity: activity, claim: writer.claim, retention: period,
+                logger: logger
             ) { configuration.clock.now }
             store.archives = bucket
             uploads = UploadThread(bucket, store: store)

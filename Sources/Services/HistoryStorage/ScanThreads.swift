@@ -22,6 +22,7 @@ package final class ScanThreads: Sendable {
     }
 
     private let state = Mutex(State())
+    private let disk: DiskActivity
     private let slots = Semaphore()
     /// A further slot, for background jobs only, so that long queries cannot keep the detectors from running.
     private let jobSlot = Semaphore()
@@ -44,7 +45,8 @@ package final class ScanThreads: Sendable {
     private static let waitMax: Int64 = 5_000_000_000
 
     /// - Parameter processMemoryMax: the limit of the process in bytes.
-    init(processMemoryMax: Int, cores: Int) {
+    init(processMemoryMax: Int, cores: Int, disk: DiskActivity = DiskActivity()) {
+        self.disk = disk
         let slotCount = min(max(1, processMemoryMax / ScanThreads.memoryPerScan), ScanThreads.slotsMax)
         lendingLimit = min(cores, slotCount / 2)
         for _ in 0..<slotCount { slots.signal() }
@@ -84,7 +86,9 @@ package final class ScanThreads: Sendable {
         var threadCount: Int { pool.threadCount }
 
         func run(count: Int, _ body: @escaping @Sendable (Int) -> Void) {
-            pool.run(count: count) { [measure] index in index == 0 ? body(index) : measure { body(index) } }
+            pool.run(count: count) { [measure] index in
+                DiskActivity.$isForQuery.withValue(true) { index == 0 ? body(index) : measure { body(index) } }
+            }
         }
     }
 
@@ -92,7 +96,7 @@ package final class ScanThreads: Sendable {
     /// - Parameters:
     ///   - needsMemory: false for a small request, which neither waits nor is aborted.
     ///   - body: gets a function that says whether to stop.
-    /// - Throws: `HistoryError.busy` if there are too many scans, or if this one was aborted.
+    /// - Throws: `HistoryError.busy` if there are too many scans, or if this one was aborted; ``AbandonedScan``.
     package func run<Response: Sendable>(
         needsMemory: Bool,
         _ body: @escaping @Sendable (_ isCancelled: @escaping @Sendable () -> Bool) throws -> Response
@@ -113,23 +117,21 @@ package final class ScanThreads: Sendable {
                 if needsMemory { (state.largeCount, state.lastEnd) = (state.largeCount - 1, monotonicNow) }
             }
         }
-        let cancellation = Flag()
+        let scan = RunningScan<Response>()
         let isCancelled: @Sendable () -> Bool = { [self] in
-            cancellation.isSet.load(ordering: .relaxed)
-                || (needsMemory && generation.load(ordering: .relaxed) != admitted)
+            scan.shouldStop() || (needsMemory && generation.load(ordering: .relaxed) != admitted)
         }
-        let response: Response = try await withTaskCancellationHandler {
-            try await withCheckedThrowingContinuation { continuation in
-                startThread(named: "weir-scan") { [self] in
-                    lowerThreadPriority()
-                    let slot = needsMemory ? takeSlot(isForJob: isForJob, unless: isCancelled) : nil
-                    guard slot != nil || !needsMemory else { return continuation.resume(throwing: HistoryError.busy) }
-                    defer { slot?.signal() }
-                    continuation.resume(with: Result { try body(isCancelled) })
+        let response = try await scan.result(on: disk) {
+            startThread(named: "weir-scan") { [self] in
+                lowerThreadPriority()
+                if needsMemory {
+                    guard let slot = takeSlot(isForJob: isForJob, unless: isCancelled) else {
+                        return scan.finish(with: .failure(HistoryError.busy))
+                    }
+                    scan.hold(slot)
                 }
+                scan.finish(with: DiskActivity.$isForQuery.withValue(true) { Result { try body(isCancelled) } })
             }
-        } onCancel: {
-            cancellation.isSet.store(true, ordering: .relaxed)
         }
         // A scan that was stopped returns a partial result.
         try Task.checkCancellation()
@@ -168,8 +170,4 @@ func lowerThreadPriority() {
     // On Linux this affects only the calling thread.
     let thread = __priority_which_t(PRIO_PROCESS.rawValue)
     setpriority(thread, 0, min(19, getpriority(thread, 0) + 5))
-}
-
-private final class Flag: Sendable {
-    let isSet = Atomic(false)
 }

@@ -17,8 +17,11 @@ final class SegmentFiles: SegmentSource {
     func bytes(for scan: SegmentScan) throws -> SegmentBytes { try bytes(of: scan.segment.name) }
 
     func bytes(of name: String) throws -> SegmentBytes {
-        let file = try open(name)
-        return SegmentBytes(count: try file.identity.sizeBytes) { try file.read($0, at: $1) }
+        let activity = damage?.activity ?? DiskActivity()
+        let file = try activity.read { try open(name) }
+        return SegmentBytes(count: try activity.read { try file.identity.sizeBytes }) { count, offset in
+            try activity.read { try file.read(count, at: offset) }
+        }
     }
 
     func note(_ error: any Error, reading name: String) { damage?.note(error, reading: name) }

@@ -17,7 +17,8 @@ struct SegmentReader: DiskSnapshot {
     private static let byteCost = 4.0, batchCost = 8_192.0
 
     var bytes: Int { index.fileBytes }
-    var error: String? { writeError ?? damage?.error(in: index) }
+    var error: String? { damage?.stallError ?? writeError ?? damage?.error(in: index) }
+    var isSlow: Bool { damage?.activity.isSlow ?? false }
 
     func extents(of layer: Int) -> [Extent] { index.segments[layer].map(\.extent).filter { $0.bytes > 0 } }
 

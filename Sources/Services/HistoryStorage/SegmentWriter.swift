@@ -71,6 +71,7 @@ final class SegmentWriter {
     }
 
     var directory: DataDirectory { segments.directory }
+    var activity: DiskActivity { segments.damage.activity }
     var sizes: SegmentSizes { segments.sizes }
     var indexBytes: Int { segments.indexBytes }
     var hasFailed: Bool { error != nil }
@@ -81,7 +82,7 @@ final class SegmentWriter {
         let damage = segments.damage
         for _ in 0..<(isLast ? Self.lastAttemptsMax : 1) {
             let missing = segments.index.missing
-            damage.writing.withLock { _ in flushExclusively(isLast: isLast, expiry: expiry) }
+            damage.whileWriting { flushExclusively(isLast: isLast, expiry: expiry) }
             let mayHaveMadeRoom = segments.index.missing != missing
             guard hasFailed, mayHaveMadeRoom else { return }
         }
@@ -89,7 +90,7 @@ final class SegmentWriter {
 
     func store(clusterID: String) throws(StoreError) {
         self.clusterID = clusterID
-        try writeClusterID()
+        try activity.write(writeClusterID)
     }
 
     private func writeClusterID() throws(StoreError) {
@@ -99,7 +100,7 @@ final class SegmentWriter {
     /// Writes nothing else. A directory without a history has no past that facts could describe, and stays empty.
     func flushFacts() {
         guard segments.index.until > 0 else { return }
-        segments.damage.writing.withLock { _ in
+        segments.damage.whileWriting {
             var failure: StoreError?
             do throws(StoreError) {
                 try directory.ensureLocked()
@@ -169,7 +170,7 @@ final class SegmentWriter {
     func install(_ outputs: [SegmentMerge.Output], of merge: SegmentMerge) throws {
         guard !hasFailed else { return }
         let damage = segments.damage
-        try damage.writing.withLock { _ in
+        try damage.whileWriting {
             try segments.install(outputs, of: merge)
             segments.index.serial += 1
             var failure: StoreError?

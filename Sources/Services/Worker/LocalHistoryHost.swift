@@ -50,9 +50,18 @@ package final class LocalHistoryHost: HistoryHost {
 
     package func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
         // Deferred datagrams are not recorded yet.
-        for executor in executors { await executor.run { _ in } }
+        for executor in executors {
+            await executor.run { _ in }
+            RequestProgress.current?.note()
+        }
         if let agents = request.namedAgents { await updateNames(of: agents) }
-        return try await scan(service.store, for: request)
+        // A scan that stalls is abandoned.
+        RequestProgress.current?.assume()
+        do {
+            return try await scan(service.store, for: request)
+        } catch let error as AbandonedScan {
+            throw HostUnavailable(host: "the history", why: error.reason)
+        }
     }
 
     /// A host for a history that is no longer being recorded. It uses this one's threads and live state.
@@ -114,9 +123,7 @@ package final class LocalHistoryHost: HistoryHost {
         for executor in executors {
             let agents = await executor.run { shards in
                 shards.enumerated().flatMap { index, shard in
-                    (listed?.filter { shard.agents[$0] != nil }.map(\.self) ?? Array(shard.agents.keys)).map {
-                        (shard: index, address: $0)
-                    }
+                    shard.addresses(among: listed).map { (shard: index, address: $0) }
                 }
             }
             for start in stride(from: 0, to: agents.count, by: LocalHistoryHost.agentsPerJob) {
@@ -129,7 +136,17 @@ package final class LocalHistoryHost: HistoryHost {
                         store.update(view.profile, of: address, since: agent.namesSince)
                     }
                 }
+                RequestProgress.current?.note()
             }
         }
+    }
+}
+
+extension Shard {
+    /// Takes time in proportion to the smaller of the two sets.
+    fileprivate func addresses(among listed: Set<IPAddress>?) -> [IPAddress] {
+        guard let listed else { return Array(agents.keys) }
+        guard listed.count < agents.count else { return agents.keys.filter(listed.contains) }
+        return listed.lazy.filter { self.agents[$0] != nil }.map(\.self)
     }
 }

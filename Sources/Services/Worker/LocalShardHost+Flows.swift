@@ -5,41 +5,41 @@ package import Queries
 package import ShardEngine
 
 extension LocalShardHost {
-    package func flows(_ query: ActiveFlowsQuery, at instant: Instant) async -> (any FlowMeasurement)? {
-        query.isDecidedByLargest ? await largestFlows(query, at: instant) : await allFlows(query, at: instant)
+    package func flows(_ query: ActiveFlowsQuery, at instant: Instant) async throws -> (any FlowMeasurement)? {
+        query.isDecidedByLargest ? try await largestFlows(query, at: instant) : try await allFlows(query, at: instant)
     }
 
-    private func allFlows(_ query: ActiveFlowsQuery, at instant: Instant) async -> (any FlowMeasurement)? {
-        let parts: [(flows: GatheredFlows, definition: ActiveFlow)?] = await gather { shards in
+    private func allFlows(_ query: ActiveFlowsQuery, at instant: Instant) async throws -> (any FlowMeasurement)? {
+        let found: [(flows: GatheredFlows, definition: ActiveFlow)] = try await gather(inSlicesOf: query.sliceSize) { shards in
             guard let shard = shards.first, let flow = shard.flow(named: query.flow) else { return nil }
             return (shards.gather(query, at: instant), shard.flows[flow])
         }
-        let found = parts.compactMap { $0 }
         guard let first = found.first else { return nil }
+        let parts = found.map(\.flows).filter { $0.count > 0 }
+        guard parts.count <= GatheredFlows.partsMax else { throw TopFlowError(.limitExceeded) }
         // Merge and rank outside the executors, whose threads process datagrams.
-        return AllFlows(
-            keySeparator: first.definition.keySeparator, snapshot: FlowSnapshot(found.map(\.flows), for: query, of: first.definition))
+        return AllFlows(keySeparator: first.definition.keySeparator, snapshot: FlowSnapshot(parts, for: query, of: first.definition))
     }
 
-    private func largestFlows(_ query: ActiveFlowsQuery, at instant: Instant) async -> (any FlowMeasurement)? {
-        let parts: [(flows: FlowPartial, isAll: Bool, keySeparator: String)?] = await gather { shards in
+    private func largestFlows(_ query: ActiveFlowsQuery, at instant: Instant) async throws -> (any FlowMeasurement)? {
+        let found: [(flows: FlowPartial, isAll: Bool, keySeparator: String)] = try await gather(inSlicesOf: query.sliceSize) { shards in
             guard let shard = shards.first, let flow = shard.flow(named: query.flow) else { return nil }
             let (flows, isAll) = shards.largestFlows(query, at: instant)
             return (flows, isAll, shard.flows[flow].keySeparator)
         }
-        let found = parts.compactMap { $0 }
         guard let first = found.first else { return nil }
         let snapshot = FlowSnapshot(
             query.merge(found.map(\.flows)), mode: query.mode, isAll: found.allSatisfy(\.isAll))
-        return Largest(keySeparator: first.keySeparator, snapshot: snapshot) { await count(query, $0, at: instant) }
+        return Largest(keySeparator: first.keySeparator, snapshot: snapshot) { try await count(query, $0, at: instant) }
     }
 
     /// The number of data sources of each flow, in the order of the keys.
-    private func count(_ query: ActiveFlowsQuery, _ keys: [[UInt8]], at instant: Instant) async -> [Int] {
-        await gather { $0.countSources(of: keys, for: query, at: instant) }.reduce(into: Array(repeating: 0, count: keys.count)) {
-            sums, counts in
-            for (place, count) in counts.enumerated() { sums[place] += count }
+    private func count(_ query: ActiveFlowsQuery, _ keys: [[UInt8]], at instant: Instant) async throws -> [Int] {
+        let zeros = Array(repeating: 0, count: keys.count)
+        let parts = try await reduce(into: zeros, inSlicesOf: query.sliceSize) { sums, shards in
+            sums = zip(sums, shards.countSources(of: keys, for: query, at: instant)).map(+)
         }
+        return parts.reduce(zeros) { zip($0, $1).map(+) }
     }
 }
 
@@ -55,11 +55,11 @@ private struct AllFlows: FlowMeasurement {
 private struct Largest: FlowMeasurement {
     let keySeparator: String
     let snapshot: FlowSnapshot
-    let count: @Sendable ([[UInt8]]) async -> [Int]
+    let count: @Sendable ([[UInt8]]) async throws -> [Int]
 
     func answer(_ request: TopFlowRequest) async throws -> TopFlowPartial {
         guard case .counts(let keys) = request else { return try snapshot.answer(request) }
         guard keys.count <= TopFlowLimits.entriesMax else { throw TopFlowError(.limitExceeded) }
-        return .counts(await count(keys))
+        return .counts(try await count(keys))
     }
 }

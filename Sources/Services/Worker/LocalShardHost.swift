@@ -6,7 +6,6 @@ internal import Membership
 package import Queries
 package import QueryScope
 package import ShardEngine
-private import Synchronization
 
 package struct LocalShardHost: ShardHost {
     let executors: [ShardExecutor]
@@ -17,43 +16,24 @@ package struct LocalShardHost: ShardHost {
 
     package var recentlyDropped: Dropped? { drops.recent }
 
-    package func measure(_ query: MetricQuery, at instant: Instant) async -> any Measurement {
-        let parts = await gather { $0.measure(query, at: instant) }
+    package func measure(_ query: MetricQuery, at instant: Instant) async throws -> any Measurement {
+        let parts = try await reduce(into: query.emptyMeasurement, inSlicesOf: query.sliceSize) {
+            $0.merge($1.measure(query, at: instant))
+        }
         let whole = parts.reduce(into: query.emptyMeasurement) { $0.merge($1) }
         return LocalMeasurement(partials: whole.partials, values: whole.snapshots.map { $0.sorted() })
     }
 
     package func rows(_ query: RowQuery, at instant: Instant) -> any RowSource {
-        LocalRowSource(query, at: instant, executors: executors, wanted: wanted)
+        LocalRowSource(query, at: instant, of: self)
     }
 
     package func text(_ query: TextQuery, at instant: Instant) -> any TextSource {
-        LocalTextSource(query, at: instant, executors: executors, wanted: wanted)
+        LocalTextSource(query, at: instant, of: self)
     }
 
-    package func answer<Query: GatheredQuery>(_ query: Query, at instant: Instant) async -> Query.Answer {
-        query.merge(await gather { query.answer(of: $0, at: instant) })
-    }
-
-    /// Runs `body` on all executors concurrently.
-    func gather<Part: Sendable>(_ body: @escaping @Sendable ([Shard]) -> Part) async -> [Part] {
-        guard !executors.isEmpty else { return [] }
-        // The last executor resumes the caller. A task for each would cost more than most queries of a small fabric.
-        let gathered = Mutex((parts: [Part?](repeating: nil, count: executors.count), count: 0))
-        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-            for (index, executor) in executors.enumerated() {
-                executor.enqueue(on: wanted) { shards in
-                    let part = body(shards)
-                    let isLast = gathered.withLock { gathered in
-                        gathered.parts[index] = part
-                        gathered.count += 1
-                        return gathered.count == gathered.parts.count
-                    }
-                    if isLast { continuation.resume() }
-                }
-            }
-        }
-        return gathered.withLock { exchange(&$0.parts, with: []) }.compactMap { $0 }
+    package func answer<Query: GatheredQuery>(_ query: Query, at instant: Instant) async throws -> Query.Answer {
+        query.merge(try await gather(inSlicesOf: query.sliceSize) { .some(query.answer(of: $0, at: instant)) })
     }
 }
 
@@ -68,35 +48,56 @@ private struct LocalMeasurement: Measurement {
     }
 }
 
+/// The pages of each executor.
+private actor ExecutorPages<Cursor: PageCursor> {
+    private let host: LocalShardHost
+    private let account = QueryAccount()
+    private var cursors: [Cursor]
+
+    init(of host: LocalShardHost, cursor: () -> Cursor) {
+        self.host = host
+        cursors = host.executors.map { _ in cursor() }
+    }
+
+    func next(ofExecutor index: Int) async throws -> Cursor.Page? {
+        if !cursors[index].isSorted { try await select() }
+        let start: (cursor: Cursor, page: Cursor.Page?) = (cursors[index], nil)
+        let ends = try await host.run(from: [start], on: [host.executors[index]], account: account) { state, shards, turn in
+            state.page = state.cursor.next(in: shards) { turn.isOver }
+            return true
+        }
+        cursors[index] = ends[0].cursor
+        return ends[0].page
+    }
+
+    private func select() async throws {
+        cursors = try await host.run(from: cursors, on: host.executors, account: account) { cursor, shards, turn in
+            cursor.select(in: shards) { turn.isOver }
+        }
+        for index in cursors.indices { cursors[index].sort() }
+    }
+}
+
 /// The executors' rows, merged while they are read.
 private actor LocalRowSource: RowSource {
-    private let executors: [ShardExecutor]
-    private let wanted: ShardSet?
-    private var cursors: [RowCursor]
+    private let pages: ExecutorPages<RowCursor>
     private var merge: RowMerge
 
     /// Number of rows per page, about as many as an executor's.
     private static let pageRows = 512
 
-    init(_ query: RowQuery, at instant: Instant, executors: [ShardExecutor], wanted: ShardSet?) {
-        self.executors = executors
-        self.wanted = wanted
-        cursors = executors.map { _ in RowCursor(query, at: instant) }
-        merge = RowMerge(query, sources: executors.count)
+    init(_ query: RowQuery, at instant: Instant, of host: LocalShardHost) {
+        pages = ExecutorPages(of: host) { RowCursor(query, at: instant) }
+        merge = RowMerge(query, sources: host.executors.count)
     }
 
     func next() async throws -> [Row]? {
         var page: [Row] = [], size = 0
         while size < LocalRowSource.pageRows {
-            for place in merge.starving {
-                let cursor = cursors[place]
-                let (rows, advanced) = try await executors[place].runUnlessCancelled(on: wanted) { shards in
-                    var cursor = cursor
-                    let rows = cursor.next(in: shards)
-                    return (rows, cursor)
-                }
-                cursors[place] = advanced
-                merge.receive(rows, from: place)
+            while let index = merge.starving.first {
+                let rows = try await pages.next(ofExecutor: index)
+                // The merge would take an empty page for the end.
+                if rows?.isEmpty != true { merge.receive(rows, from: index) }
             }
             guard let row = merge.next() else { break }
             page.append(row)
@@ -108,50 +109,16 @@ private actor LocalRowSource: RowSource {
 
 /// The executors' text, merged while it is read.
 private actor LocalTextSource: TextSource {
-    private let executors: [ShardExecutor]
-    private let wanted: ShardSet?
-    private var cursors: [TextCursor]
+    private let pages: ExecutorPages<TextCursor>
     private var merge: TextMerge
 
-    init(_ query: TextQuery, at instant: Instant, executors: [ShardExecutor], wanted: ShardSet?) {
-        self.executors = executors
-        self.wanted = wanted
-        cursors = executors.map { _ in TextCursor(query, at: instant) }
-        merge = TextMerge(sources: executors.count)
+    init(_ query: TextQuery, at instant: Instant, of host: LocalShardHost) {
+        pages = ExecutorPages(of: host) { TextCursor(query, at: instant) }
+        merge = TextMerge(sources: host.executors.count)
     }
 
     func next() async throws -> TextPage? {
-        for place in merge.starving {
-            let cursor = cursors[place]
-            let (page, advanced) = try await executors[place].runUnlessCancelled(on: wanted) { shards in
-                var cursor = cursor
-                let page = cursor.next(in: shards)
-                return (page, cursor)
-            }
-            cursors[place] = advanced
-            merge.receive(page, from: place)
-        }
+        for index in merge.starving { merge.receive(try await pages.next(ofExecutor: index), from: index) }
         return merge.next()
     }
-}
-
-extension ShardExecutor {
-    /// Runs `body` like ``run(on:_:)``, unless the task is cancelled before its turn comes: when many clients give up at once, what they
-    /// asked for must not delay others.
-    fileprivate func runUnlessCancelled<Result: Sendable>(
-        on wanted: ShardSet?, _ body: @escaping @Sendable ([Shard]) -> Result
-    ) async throws -> Result {
-        let cancelled = CancellationFlag()
-        let result = await withTaskCancellationHandler {
-            await run(on: wanted) { cancelled.isSet.load(ordering: .relaxed) ? nil : body($0) }
-        } onCancel: {
-            cancelled.isSet.store(true, ordering: .relaxed)
-        }
-        guard let result else { throw CancellationError() }
-        return result
-    }
-}
-
-private final class CancellationFlag: Sendable {
-    let isSet = Atomic<Bool>(false)
 }

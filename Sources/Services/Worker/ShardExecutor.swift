@@ -1,11 +1,12 @@
 // A thread that owns shards. All access to a shard happens here, one job after the other: batches of datagrams in order of
-// arrival, with queries in between. Therefore shards need no locks. Batches that have queued up are processed together, which costs
-// less per datagram (`DatagramQueue`). Live datagrams are deferred for that purpose, until the next query at the latest.
+// arrival, with the turns of queries in between (`ReaderQueue`). Therefore shards need no locks. Batches that have queued up are
+// processed together, which costs less per datagram (`DatagramQueue`). Live datagrams are deferred for that purpose, until the next
+// query at the latest.
 
 internal import Bytes
 package import Datagrams
 package import History
-package import Membership
+internal import Membership
 internal import QueryScope
 package import ShardEngine
 
@@ -21,6 +22,9 @@ package final class ShardExecutor: Sendable {
     enum Job: Sendable {
         case batches([DatagramBatch])
         case work(@Sendable (Owned) -> Void)
+        case read(Reader, wanted: ShardSet?)
+        /// Keeps the thread from waiting while queries are incomplete.
+        case resumeReaders
     }
 
     /// State that only the executor's thread uses.
@@ -48,6 +52,7 @@ package final class ShardExecutor: Sendable {
         /// Whether shards other than those of a batch may have reports.
         fileprivate var mayAllReport = true
         fileprivate let recorder: Recorder?
+        fileprivate var readers = ReaderQueue()
 
         /// - Parameter shards: they share their working memory.
         fileprivate init(shards: [Shard], recorder: Recorder?) {
@@ -119,22 +124,9 @@ package final class ShardExecutor: Sendable {
     /// Queues batches, of which this executor processes its own datagrams.
     package func ingest(_ batches: [DatagramBatch]) { queue.add(.batches(batches), isDeferrable: batches.allSatisfy(\.isDeferrable)) }
 
-    /// Runs `body` on the executor's thread with the selected ones of its shards, after everything queued before.
+    /// Runs a query in turns, of which the first comes after everything queued before.
     /// - Parameter wanted: the shards to include; nil for all.
-    package func run<Result: Sendable>(
-        on wanted: ShardSet?, _ body: @escaping @Sendable ([Shard]) -> Result
-    ) async -> Result {
-        await withCheckedContinuation { continuation in enqueue(on: wanted) { continuation.resume(returning: body($0)) } }
-    }
-
-    /// The same without waiting.
-    func enqueue(on wanted: ShardSet?, _ body: @escaping @Sendable ([Shard]) -> Void) {
-        let job = Job.work { [self] owned in
-            guard let wanted else { return body(owned.shards) }
-            body(owned.shards.indices.filter { wanted.contains(index + $0 * executorCount) }.map { owned.shards[$0] })
-        }
-        queue.add(job, isDeferrable: false)
-    }
+    func enqueue(_ reader: Reader, on wanted: ShardSet?) { queue.add(.read(reader, wanted: wanted), isDeferrable: false) }
 
     /// Runs `body` on the executor's thread, after everything queued before.
     package func run<Result: Sendable>(_ body: @escaping @Sendable ([Shard]) -> Result) async -> Result {
@@ -175,6 +167,7 @@ package final class ShardExecutor: Sendable {
 
     private func run(_ owned: Owned) {
         while let jobs = queue.take(interval: owned.shards.first?.deferral ?? .zero) {
+            owned.readers.noteOtherWork()
             for job in jobs {
                 switch job {
                 case .batches(let batches):
@@ -188,10 +181,28 @@ package final class ShardExecutor: Sendable {
                     ingestTaken(owned)
                     body(owned)
                     owned.mayAllReport = true
+                case .read(let reader, let wanted):
+                    ingestTaken(owned)
+                    owned.readers.add(reader, of: shards(wanted, of: owned))
+                    if owned.readers.isDue { runReaders(owned) }
+                case .resumeReaders: break
                 }
             }
             ingestTaken(owned)
+            runReaders(owned)
+            if !owned.readers.isEmpty { queue.add(.resumeReaders, isDeferrable: false) }
         }
+    }
+
+    private func runReaders(_ owned: Owned) {
+        guard !owned.readers.isEmpty else { return }
+        owned.readers.run()
+        owned.mayAllReport = true
+    }
+
+    private func shards(_ wanted: ShardSet?, of owned: Owned) -> [Shard] {
+        guard let wanted else { return owned.shards }
+        return owned.shards.indices.filter { wanted.contains(index + $0 * executorCount) }.map { owned.shards[$0] }
     }
 
     /// Queues this executor's datagrams of a batch.

@@ -5,11 +5,13 @@ internal import QueryScope
 package import ShardEngine
 
 /// The position of one executor's shards in a text query.
-package struct TextCursor: Sendable {
+package struct TextCursor: PageCursor {
     private let query: TextQuery
     private let instant: Instant
+    private var slices = ShardSlices()
+    package private(set) var isSorted = false
     /// The selected agents by address, each with the index of its shard.
-    private var agents: [(shard: Int, place: IPAddress, text: AgentText)]?
+    private var agents: [(shard: Int, place: IPAddress, text: AgentText)] = []
     private let portLabels = PortLabelCache()
     private var section = 0
     /// Number of agents that are done in this section.
@@ -28,20 +30,34 @@ package struct TextCursor: Sendable {
         self.instant = instant
     }
 
-    /// The next page of an executor's shards, which may be empty; nil when there are no more.
-    /// - Parameter shards: must be the same in each call.
-    package mutating func next(in shards: [Shard]) -> TextPage? {
+    package mutating func select(in shards: [Shard], until isTurnOver: () -> Bool) -> Bool {
+        var slices = slices
+        slices.forEachView(of: query.agents, in: shards, at: instant, until: isTurnOver) { view, shard in
+            let address = view.agent.address
+            guard query.part?.contains(address) != false else { return }
+            agents.append((shard, address, AgentText(address: address.description, hostName: view.labelName)))
+        }
+        self.slices = slices
+        return slices.isDone
+    }
+
+    package mutating func sort() {
+        agents = agents.ordered { $0.place < $1.place }
+        isSorted = true
+    }
+
+    /// A page is also empty if few agents match the filter.
+    package mutating func next(in shards: [Shard], until isTurnOver: () -> Bool) -> TextPage? {
         switch query.form {
-        case .lines(let families): next(in: shards, LineWriter(query, families, cache: portLabels))
+        case .lines(let families): next(in: shards, LineWriter(query, families, cache: portLabels), isTurnOver)
         case .objects(let metrics, let indent):
-            next(in: shards, ObjectWriter(query, metrics, indent: indent, at: instant))
+            next(in: shards, ObjectWriter(query, metrics, indent: indent, at: instant), isTurnOver)
         }
     }
 
-    private mutating func next(in shards: [Shard], _ empty: some TextWriter) -> TextPage? {
+    private mutating func next(in shards: [Shard], _ empty: some TextWriter, _ isTurnOver: () -> Bool) -> TextPage? {
         guard section < query.sectionCount else { return nil }
-        let agents = agents ?? selectAgents(in: shards)
-        self.agents = agents
+        let agents = agents
         var writer = empty
         var blocks: [TextPage.Block] = []
         var seenCount = 0
@@ -66,19 +82,8 @@ package struct TextCursor: Sendable {
             if view.isVisible { writer.write(view, text, section: section) }
             let byteCount = writer.byteCount - begin
             if byteCount > 0 { blocks.append(TextPage.Block(section: section, agent: address, byteCount: byteCount)) }
+            if seenCount % TextCursor.agentsAhead == 0, isTurnOver() { break }
         }
         return TextPage(blocks: blocks, bytes: writer.take())
-    }
-
-    private func selectAgents(in shards: [Shard]) -> [(shard: Int, place: IPAddress, text: AgentText)] {
-        var agents: [(shard: Int, place: IPAddress, text: AgentText)] = []
-        for shard in shards.indices {
-            [shards[shard]].forEachView(of: query.agents, at: instant) { view in
-                let address = view.agent.address
-                guard query.part?.contains(address) != false else { return }
-                agents.append((shard, address, AgentText(address: address.description, hostName: view.labelName)))
-            }
-        }
-        return agents.ordered { $0.place < $1.place }
     }
 }

@@ -30,6 +30,9 @@ package final class GatheredFlows: @unchecked Sendable {
     /// The definition's further values, equally many per record.
     private var values: [Double] = []
 
+    /// The number of them that `GroupedFlows` can refer to.
+    package static let partsMax = Int(UInt16.max)
+
     /// - Parameter capacity: an upper bound of the number of records. Unused capacity takes no memory.
     fileprivate init(capacity: Int) {
         records.reserve(capacity, inLargePages: true)

@@ -57,9 +57,9 @@ extension RowFilter {
             guard let value else { return false }
             // Renaming a port must not take it out of a threshold or a sum.
             if view.isReplacedByAssignedNames(condition.metric), let ownName = view.interfaceName(ofSource: source) {
-                if condition.patterns.contains(where: { $0.matches(.text(ownName)) }) { return true }
+                if condition.matches(.text(ownName)) { return true }
             }
-            return condition.patterns.contains { $0.matches(value) }
+            return condition.matches(value)
         }
     }
 }

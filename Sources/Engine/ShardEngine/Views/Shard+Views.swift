@@ -23,7 +23,7 @@ extension [Shard] {
             // Most shards have few agents and are not in the cache themselves.
             if shard + 4 < count { Uncounted(self[shard + 4]).prefetch(byteCount: Shard.queriedBytes) }
             if shard + 2 < count { self[shard + 2].prefetchAgentsInOrder() }
-            for agent in self[shard].agentsInOrder {
+            for agent in self[shard].queriedAgents {
                 agent.prefetch(byteCount: Agent.queriedBytes)
                 few.append((agent, shard))
                 if few.count == [Shard].agentsAhead { visit() }

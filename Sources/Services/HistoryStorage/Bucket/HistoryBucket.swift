@@ -65,14 +65,14 @@ package final class HistoryBucket: HistoryArchives {
     private static let lagMax: Int64 = 300_000_000_000
 
     init(
-        _ configuration: Configuration, directory: DataDirectory, claim: ArchiveClaim, retention: Int64?,
-        logger: Logger, now: @escaping @Sendable () -> Int64
+        _ configuration: Configuration, directory: DataDirectory, activity: DiskActivity = DiskActivity(),
+        claim: ArchiveClaim, retention: Int64?, logger: Logger, now: @escaping @Sendable () -> Int64
     ) {
         self.configuration = configuration
         self.logger = logger
         let override = configuration.retentionOverride.map { Int64($0) * 1_000_000_000 }
         let periods = ArchiveRetention(own: retention, override: override, now: now)
-        let cache = ObjectCache(directory, bytesMax: configuration.cacheBytes)
+        let cache = ObjectCache(directory, activity: activity, bytesMax: configuration.cacheBytes)
         downloads = Downloads(configuration.objects, cache: cache, log: DamageLog(logger))
         openArchives = OpenArchives(downloads, retention: periods, bytesMax: configuration.openBytesMax, logger: logger)
         let uploader = ArchiveUploader(

@@ -1,4 +1,4 @@
-// Downloaded objects, in the history directory. The least recently used make room. If the disk fails or is
+// Downloaded objects, in the history directory. The least recently used make room. If the disk fails, hangs or is
 // short of space, objects are downloaded again.
 
 internal import DataFiles
@@ -17,6 +17,7 @@ final class ObjectCache: Sendable {
     }
 
     private let directory: DataDirectory
+    private let activity: DiskActivity
     private let bytesMax: Int
     private let state = Mutex(State())
 
@@ -24,13 +25,20 @@ final class ObjectCache: Sendable {
     /// Each file counts at least as this much, which limits their number.
     private static let entryBytesMin = 16 << 10
 
-    init(_ directory: DataDirectory, bytesMax: Int) {
+    init(_ directory: DataDirectory, activity: DiskActivity, bytesMax: Int) {
         self.directory = directory
+        self.activity = activity
         self.bytesMax = bytesMax
         removeAll()
     }
 
-    subscript(key: String) -> [UInt8]? {
+    subscript(key: String) -> [UInt8]? { activity.isSlow ? nil : try? activity.read { read(key) } }
+
+    func insert(_ bytes: [UInt8], for key: String) {
+        if !activity.isSlow { activity.write { write(bytes, for: key) } }
+    }
+
+    private func read(_ key: String) -> [UInt8]? {
         let entry = state.withLock { state in
             state.uses += 1
             let use = state.uses
@@ -40,7 +48,7 @@ final class ObjectCache: Sendable {
         return entry.flatMap { try? directory.open($0.name).read($0.byteCount, at: 0) }
     }
 
-    func insert(_ bytes: [UInt8], for key: String) {
+    private func write(_ bytes: [UInt8], for key: String) {
         let size = max(bytes.count, ObjectCache.entryBytesMin)
         guard size <= bytesMax else { return }
         state.withLock { state in

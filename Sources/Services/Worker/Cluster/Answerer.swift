@@ -64,10 +64,10 @@ struct Answerer {
     }
 
     private func sendPages(
-        _ ask: Ask, compress: Bool, next: () async throws -> (some WireCodable & Sendable)?
+        _ ask: Ask, compress: Bool, next: @escaping @Sendable () async throws -> (some WireCodable & Sendable)?
     ) async throws {
         while true {
-            let page = try await next()
+            let page = try await stream.reportingProgress(of: next)
             // A slow reader may take longer than this worker keeps shards that have moved; then a part would be missing.
             guard running.keeps(ask.shards) else {
                 return try await refuse("shards moved before all their rows were read")
@@ -78,13 +78,13 @@ struct Answerer {
     }
 
     private func gather(_ query: some GatheredQuery, _ ask: Ask, _ host: LocalShardHost) async throws {
-        let answer = await host.answer(query, at: ask.instant)
+        let answer = try await stream.reportingProgress { try await host.answer(query, at: ask.instant) }
         guard running.keeps(ask.shards) else { return try await decline(ask) }
         try await send(answer)
     }
 
     private func measure(_ query: MetricQuery, _ ask: Ask, _ host: LocalShardHost) async throws {
-        let measurement = await host.measure(query, at: ask.instant)
+        let measurement = try await stream.reportingProgress { try await host.measure(query, at: ask.instant) }
         // While the question waited for the executors, shards that have moved may have been cleared.
         guard running.keeps(ask.shards) else { return try await decline(ask) }
         var outlines: [Outline?] = []
@@ -101,7 +101,7 @@ struct Answerer {
     }
 
     private func findFlows(_ query: ActiveFlowsQuery, _ ask: Ask, _ host: LocalShardHost) async throws {
-        let found = await host.flows(query, at: ask.instant)
+        let found = try await stream.reportingProgress { try await host.flows(query, at: ask.instant) }
         guard running.keeps(ask.shards) else { return try await decline(ask) }
         let sendsBounds = !query.isDecidedByLargest && ask.shards.count < running.pool.shardCount
         var first: TopFlowPartial?
@@ -112,7 +112,7 @@ struct Answerer {
         try await send(FlowsFound(keySeparator: found?.keySeparator, first: first), compress: !sendsBounds)
         guard let found else { return }
         while let request: TopFlowRequest = try await stream.receive() {
-            try await send(try await found.answer(request), compress: !sendsBounds)
+            try await send(try await stream.reportingProgress { try await found.answer(request) }, compress: !sendsBounds)
         }
     }
 

@@ -3,6 +3,8 @@
 internal import ClusterRPC
 internal import History
 internal import HistoryMessages
+internal import NIOCore
+internal import QueryScope
 internal import Supervision
 internal import Transport
 internal import Wire
@@ -30,16 +32,24 @@ struct HistoryResponder {
     )
         async throws
     {
-        let reply: HistoryReply<Request.Response>
+        // A large response also takes long to encode.
+        let message = try await stream.reportingProgress { try await reply(to: request, from: host).encoded(.tagged) }
+        try await stream.send(ByteBuffer(bytes: message))
+        // Cancelling the other task resets the stream, so wait until the coordinator has the response and closes it.
+        try await Task.sleep(for: .seconds(60))
+    }
+
+    private static func reply<Request: HistoryRequest>(to request: Request, from host: any HistoryHost) async throws
+        -> Answer<HistoryReply<Request.Response>>
+    {
         do {
             let meter = CPUMeter()
             let response = try await CPUMeter.$current.withValue(meter) { try await host.respond(to: request) }
-            reply = .response(response, scanNanoseconds: meter.scanNanoseconds.first)
+            return .part(.response(response, scanNanoseconds: meter.scanNanoseconds.first))
         } catch let error as HistoryError {
-            reply = .failure(error)
+            return .part(.failure(error))
+        } catch let error as HostUnavailable {
+            return .refused(error.why)
         }
-        try await stream.send(reply)
-        // Cancelling the other task resets the stream, so wait until the coordinator has the response and closes it.
-        try await Task.sleep(for: .seconds(60))
     }
 }

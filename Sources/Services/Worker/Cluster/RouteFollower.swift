@@ -53,6 +53,9 @@ package actor RouteFollower {
         await following?.value
     }
 
+    /// For each message of a response. Collecting the routes of a neighbour may take seconds.
+    private static let deadline = Duration.seconds(30)
+
     /// Asks one coordinator as long as it speaks with BGP neighbours, and then the next one.
     private func follow() async {
         let clients = coordinators.map { peers.client(to: PeerTarget($0)) }
@@ -88,7 +91,7 @@ package actor RouteFollower {
         var known: [String: RouteRequestMessage.Known] = [:]
         for name in wanted { known[name] = .init(copies[name]?.position) }
         try await stream.send(RouteRequestMessage(known))
-        while let answer: RouteResponse = try await stream.receive() {
+        while let answer: RouteResponse = try await stream.receive(within: RouteFollower.deadline) {
             switch answer {
             case .outline(nil): return false
             case .end:

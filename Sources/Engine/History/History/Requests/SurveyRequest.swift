@@ -76,6 +76,7 @@ package struct SurveyRequest: HistoryRequest {
         }
         let layers = reading == .ports || reading == .usage ? Layer.ports : DatagramForm.compact.layers
         survey.lastResort = snapshot.unwrittenTimes(of: layers).clamped(to: interval).subtracting(summarized)
+        if snapshot.disk?.isSlow == true { survey.lastResort = Intervals(0..<historyTimeMax) }
         var costs = ScanCosts(snapshot, agents: recorded)
         switch reading {
         case .status: survey.status = HistoryStatus(snapshot, of: context.store)

@@ -13,6 +13,8 @@ package protocol DiskSnapshot: Sendable {
     var writeError: String? { get }
     /// The same, or else which segments are damaged.
     var error: String? { get }
+    /// Whether the disk seems to hang now.
+    var isSlow: Bool { get }
 
     func extents(of layer: Int) -> [Extent]
 
