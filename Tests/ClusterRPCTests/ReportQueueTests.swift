@@ -1,7 +1,9 @@
 // Reports to the leader: they are kept until it has received them, and sent again on a new stream; beyond the limit, the oldest
 // are dropped and counted.
 
+import ShardEngine
 import Testing
+import Wire
 
 @testable import ClusterRPC
 
@@ -21,6 +23,13 @@ import Testing
         for _ in 0..<(ReportQueue.countMax + 5) { queue.add([0]) }
         #expect(queue.lost == 5)
         #expect(queue.takeUnsent().first?.number == 6)
+    }
+
+    @Test func theLeaderLearnsWhatWasDropped() {
+        var queue = ReportQueue()
+        for _ in 0..<(ReportQueue.countMax + 5) { queue.add(Outbox(eventsLost: 2).encoded(.tagged)) }
+        queue.taken(upTo: queue.takeUnsent().last?.number ?? 0)
+        #expect(queue.takeUnsent().map(\.bytes) == [Outbox(eventsLost: 10).encoded(.tagged)])
     }
 }
 

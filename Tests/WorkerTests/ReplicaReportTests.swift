@@ -37,6 +37,17 @@ import Wire
         }
     }
 
+    @Test func aReplicaReportsForAPrimaryThatLags() async {
+        await withShards { running in
+            #expect(await running.adopt(map(1, primary: 1, replica: 0)) == [])
+            #expect(running.keepOrTake(outbox, of: 0) == nil)
+            #expect(running.startReporting(ShardSet([0])) == [outbox.encoded(.tagged)])
+            #expect(running.keepOrTake(outbox, of: 0) == outbox.encoded(.tagged))
+            #expect(running.startReporting(ShardSet()) == [])
+            #expect(running.keepOrTake(outbox, of: 0) == nil)
+        }
+    }
+
     /// A link to the leader may fail just when a shard moves. The new owner's state is that after the event, so it does not report it.
     @Test(arguments: [(primary: 1, replica: 2), (2, 0), (2, 1)])
     func whatAPrimaryHadToTellIsNotLostWhenTheShardMovesBeforeItDies(moved: (primary: Int, replica: Int)) async {

@@ -28,10 +28,11 @@ package enum ClusterRoutes {
                 by downsampling for a lagging worker (the remaining ones are weighted to compensate) and `load.dropped` counts datagrams \
                 lost. `lagMs` is the age of the oldest queued datagram: at an ingest node until the workers have processed it, at a \
                 worker since it arrived there. `watermarkMs` is the time up to which everything that an ingest node received has been \
-                processed. `coordinators` are `up`, `gone`, or `unknown` until the leader knows. `store` is the cluster store as the \
-                leader sees it, and `refusedNodes` are the nodes of other clusters or protocols that it has refused. `unreplicatedShards` \
-                lack their replica. Without a leader the status is 503, and the member `cluster` beside `error` has what this coordinator knows, \
-                with the cause in `noLeader`.
+                processed. `faultyLinks` lead from a running ingest node to a worker or the leader, and are `cut` or `slow`. Results \
+                may lack the datagrams of `missingIngestNodes`. `coordinators` are `up`, `gone`, or `unknown` until the leader knows. \
+                `store` is the cluster store as the leader sees it, and `refusedNodes` are the nodes of other clusters or protocols that \
+                it has refused. `unreplicatedShards` lack their replica. Without a leader the status is 503, and the member `cluster` \
+                beside `error` has what this coordinator knows, with the cause in `noLeader`.
                 """,
             answer: .json(schema: ClusterStatus.schema)
         ) { _ in

@@ -24,6 +24,11 @@ extension ClusterStatus {
         members = snapshot?.members.map { Member($0, in: map) } ?? []
         handovers = map.map(ClusterStatus.handovers) ?? []
         overview = ClusterOverview(view: view)
+        guard let snapshot else { return }
+        missingIngestNodes = snapshot.dataPaths.missingNodes
+        faultyLinks = snapshot.dataPaths.faults.filter(\.isConfirmed).map { fault in
+            FaultyLink(from: fault.ingestNode, to: fault.worker ?? snapshot.leader, isCut: fault.state == .cut)
+        }
     }
 
     private static func handovers(_ map: ShardMap) -> [Handover] {

@@ -53,6 +53,12 @@ package struct ClusterStatus: Sendable {
         package var sinceEpoch: UInt64
     }
 
+    /// A link from a running ingest node to a worker or the leader.
+    struct FaultyLink: Sendable {
+        let from: String, to: String
+        let isCut: Bool
+    }
+
     /// Role of the answering process, `serve` or `coordinator`.
     package var role: String
     package var name: String
@@ -81,6 +87,9 @@ package struct ClusterStatus: Sendable {
     package var shardMap: [[String]]
     /// nil for a single process.
     var overview: ClusterOverview?
+    var faultyLinks: [FaultyLink] = []
+    /// The ingest nodes whose datagrams results may lack.
+    var missingIngestNodes: [String] = []
 
     func write(_ json: inout JSONWriter) {
         json.object { json in
@@ -104,6 +113,8 @@ package struct ClusterStatus: Sendable {
             for (name, value) in overview?.members ?? [] { json.member(name) { $0.value(value) } }
             json.member("members") { $0.array { json in for member in members { json.element(member.write) } } }
             json.member("handovers") { $0.array { json in for handover in handovers { json.element(handover.write) } } }
+            json.member("faultyLinks") { $0.array { json in for link in faultyLinks { json.element(link.write) } } }
+            json.member("missingIngestNodes") { $0.array { json in for name in missingIngestNodes { json.element { $0.string(name) } } } }
             json.member("shardMap") { json in
                 json.array { json in
                     for owners in shardMap {
@@ -123,6 +134,8 @@ package struct ClusterStatus: Sendable {
         "unreplicatedShards":{"type":"integer"},\(ClusterOverview.schemaProperties),\
         "members":{"type":"array","items":{"type":"object","required":["name","role","state"]}},\
         "handovers":{"type":"array","items":{"type":"object","required":["from","to","shards"]}},\
+        "faultyLinks":{"type":"array","items":{"type":"object","required":["from","to","state"]}},\
+        "missingIngestNodes":{"type":"array","items":{"type":"string"}},\
         "shardMap":{"type":"array","items":{"type":"array","items":{"type":"string"}}}}}
         """
 }
@@ -159,6 +172,16 @@ extension ClusterStatus.Member {
             json.member("epoch", epoch)
             json.member("definitionsVersion", definitionsVersion)
             if let error { json.member("error", error) }
+        }
+    }
+}
+
+extension ClusterStatus.FaultyLink {
+    fileprivate func write(_ json: inout JSONWriter) {
+        json.object { json in
+            json.member("from", from)
+            json.member("to", to)
+            json.member("state", isCut ? "cut" : "slow")
         }
     }
 }

@@ -52,7 +52,9 @@ extension FabricReport {
         let location = symptom.condition.location
         let agent = location.agent.flatMap { IPAddress($0) }
         let object: Check.Object
-        if kind == .collectorDown {
+        if kind == .collectorDown, symptom.condition.isOfClusterLinks {
+            object = .clusterLinks
+        } else if kind == .collectorDown {
             object = symptom.condition.isOfCoordinators ? .coordinators : .collector
         } else if kind.isOfJob, let job = location.node {
             object = .job(job, troubledSince: symptom.condition.since ?? 0)
@@ -98,12 +100,13 @@ extension FabricReport {
     }
 }
 
-/// For conditions of the kind `collector_down`. A label marks lost coordinators, and a magnitude is a number of
-/// workers.
+/// For conditions of the kind `collector_down`. A label marks lost coordinators and faulty links, and a magnitude is a
+/// number of workers.
 extension AlertCondition {
-    fileprivate static let componentLabel = "component", coordinatorComponent = "coordinator"
+    fileprivate static let componentLabel = "component", coordinatorComponent = "coordinator", linkComponent = "link"
 
     var isOfCoordinators: Bool { labels[AlertCondition.componentLabel] == AlertCondition.coordinatorComponent }
+    var isOfClusterLinks: Bool { labels[AlertCondition.componentLabel] == AlertCondition.linkComponent }
     var isOfLostNodes: Bool { isOfCoordinators || magnitude != nil }
 }
 
@@ -121,6 +124,10 @@ extension FabricProblem {
         if isOfCoordinators {
             labels[Incident.dataLabel] = "complete"
             labels[AlertCondition.componentLabel] = AlertCondition.coordinatorComponent
+        }
+        if isOfClusterLinks {
+            labels[Incident.dataLabel] = "complete"
+            labels[AlertCondition.componentLabel] = AlertCondition.linkComponent
         }
         labels["direction"] = ["in", "out"].first { self.id.hasSuffix(":\($0)") }
         let severity: AlertSeverity =

@@ -118,22 +118,22 @@ package struct ServerJudgement: Sendable {
                     "The shard map is frozen because too many workers failed at once.",
                     advice: "Restore the workers or their network. The cluster recovers when they return or when freeze.max expires."))
         }
-        for member in now.members where member.state != "up" && member.state != "draining" {
+        for member in now.members where member.state != "up" && member.state != "draining" && !now.dataPath.explains(member.name) {
             findings.append(
                 .fault(
                     "\(member.role) \(member.name) is \(member.state).",
                     advice: "Check that the process is running, its log, and its connectivity to the coordinator."))
         }
-        if !now.members.isEmpty, !now.members.contains(where: { $0.role == "ingest" }) {
+        if !now.members.isEmpty, !now.members.contains(where: { $0.role == "ingest" }), !now.dataPath.hasFaultyLinks {
             findings.append(
                 .fault("No ingest node has joined, so no sFlow can be received.", advice: "Start `weir ingest --coordinator …`."))
         }
-        return findings + now.coordinators.findings() + drops
+        return now.dataPath.findings() + findings + now.coordinators.findings() + drops
     }
 
     private var drops: [Finding] {
         let earlier = Dictionary(before.members.map { ($0.name, $0.dropped) }, uniquingKeysWith: { first, _ in first })
-        return now.members.filter { $0.dropped > 0 }.map { member in
+        return now.members.filter { $0.dropped > 0 && !now.dataPath.explains($0.name) }.map { member in
             let isGoingOn = member.dropped > earlier[member.name] ?? 0
             let what = "\(member.role) \(member.name) dropped \(counted(member.dropped, "datagram"))"
             guard isGoingOn else {

@@ -73,6 +73,7 @@ package struct ServerLook: Sendable {
     package var isFrozen = false
     package var members: [Member] = []
     var coordinators = CoordinatorJudgement(nil)
+    var dataPath = DataPathJudgement(nil)
     /// The sFlow port of the server or its first ingest node, and its setting `sflow.external.port`.
     package var listeningPort: Int?, externalPort: Int?
 
@@ -108,6 +109,7 @@ package struct ServerLook: Sendable {
         role = harmless(cluster["role"]?.text ?? "")
         leader = harmless(cluster["leader"]?.text ?? "")
         coordinators = CoordinatorJudgement(cluster)
+        dataPath = DataPathJudgement(cluster)
         shards = cluster.number("shards")
         missingShards = cluster.number("missingShards")
         warmingShards = cluster.number("warmingShards")

@@ -143,6 +143,7 @@ package final class IngestNode: MemberDuties {
         // Read the epoch after the report on incomplete copies, which must not be older than this map.
         heartbeat.epoch = forwarder?.epoch ?? 0
         heartbeat.short = forwarder?.shortCopies ?? ShortReport()
+        heartbeat.workerLinks = forwarder?.linkStates ?? [:]
         state.withLock { state in
             heartbeat.lagMilliseconds = lag.milliseconds
             heartbeat.settledEpoch = forwarder?.settledEpoch ?? 0

@@ -251,6 +251,12 @@ package final class ShardForwarder: DatagramSink, Sendable {
     /// Age of the oldest copy that waits for a worker, which is the delay of the slowest worker. Zero when none waits.
     package var lag: Duration { links.compactMap(\.waitingSince).min().map { $0.duration(to: .now) } ?? .zero }
 
+    /// By the worker's incarnation. Empty for a source that waits for slow workers, because nothing is missing then.
+    var linkStates: [UInt64: LinkState] {
+        guard !settings.waitsForRoom else { return [:] }
+        return Dictionary(links.map { ($0.worker.incarnation, $0.linkState) }, uniquingKeysWith: { first, _ in first })
+    }
+
     /// False without a map.
     var reachesAllWorkers: Bool {
         let links = links
@@ -273,6 +279,15 @@ package final class ShardForwarder: DatagramSink, Sendable {
         }
         for _ in 0..<waiting { hasMap.signal() }
         for link in links { link.stopHolding() }
+    }
+
+    /// Like `drain`, and then notifies the workers that this node ends. One that is unreachable does not delay the others.
+    package func finish() async {
+        guard !settings.waitsForRoom else { return await drain() }
+        sendToAll(.progress)
+        await withDiscardingTaskGroup { group in
+            for link in links { group.addTask { await link.finish() } }
+        }
     }
 
     /// Closes all links. Copies that are not confirmed by then count as lost.

@@ -25,6 +25,9 @@ final class WorkerLink: Sendable {
     /// processes before it confirms.
     private static let sentBytesMax = 512 << 10
 
+    /// A healthy worker confirms within milliseconds, and gets a message at least every second.
+    private static let lagMax = Duration.seconds(2)
+
     let worker: ShardMap.Worker
     private let settings: Settings
     private let peers: PeerDialer
@@ -37,14 +40,15 @@ final class WorkerLink: Sendable {
         var flow = ForwardFlow()
         var thinning: Thinning
         var random = SystemRandomNumberGenerator()
-        var wake: AsyncStream<Void>.Continuation?
+        /// Both are set while the worker has accepted a stream.
+        var wake: AsyncStream<Void>.Continuation?, stream: MessageStream?
         var waitingThreads = 0
         /// Whether receiving threads wait for room, as the reader of a file can; otherwise messages that do not fit are
         /// dropped.
         var holdsSource: Bool
         /// Tasks that wait until the message with this number is confirmed.
         var waiting: [(number: UInt64, continuation: CheckedContinuation<Void, Never>)] = []
-        var isClosed = false
+        var isClosed = false, isFinished = false
         var sender: Task<Void, Never>?
 
         mutating func takeWaiting() -> (threads: Int, tasks: [CheckedContinuation<Void, Never>]) {
@@ -80,6 +84,11 @@ final class WorkerLink: Sendable {
     var isConnected: Bool { state.withLock { $0.wake != nil } }
     /// The time at which the oldest unconfirmed message was queued; nil when there is none.
     var waitingSince: ContinuousClock.Instant? { state.withLock { $0.queue.waitingSince } }
+
+    var linkState: LinkState {
+        guard let since = waitingSince, since.duration(to: .now) >= WorkerLink.lagMax else { return .current }
+        return isConnected ? .slow : .cut
+    }
 
     /// The weight of each datagram of the batches; 0 for those that the worker does not get because it is too slow.
     /// - Parameters:
@@ -125,7 +134,8 @@ final class WorkerLink: Sendable {
     /// - Returns: false when there is no room.
     func offer(_ message: inout ForwardMessage, _ header: EnvelopeMessage.Header) -> Bool {
         state.withLock { state in
-            guard !state.isClosed, settings.waitsForRoom || state.queue.hasRoom(forBytes: message.byteCount) else { return false }
+            guard !state.isClosed, !state.isFinished else { return false }
+            guard settings.waitsForRoom || state.queue.hasRoom(forBytes: message.byteCount) else { return false }
             // Deferred messages stay in the queue for longer, which must not lead to downsampling.
             var header = header
             header.isDeferrable = header.isDeferrable && state.queue.byteCount + message.byteCount < state.queue.bytesMax / 4
@@ -148,6 +158,19 @@ final class WorkerLink: Sendable {
             }
             if isConfirmed { continuation.resume() }
         }
+    }
+
+    /// Ends the stream in order once everything is confirmed, so that the worker stops expecting datagrams. Returns when it has
+    /// taken note, or the link is closed.
+    func finish() async {
+        await confirmed(upTo: lastNumber)
+        let (stream, sender) = state.withLock { state in
+            state.isFinished = true
+            return (state.isClosed ? nil : state.stream, state.sender)
+        }
+        guard let stream else { return }
+        stream.finish()
+        await sender?.value
     }
 
     /// Closes the link, because the worker is gone or the process ends.
@@ -194,6 +217,7 @@ final class WorkerLink: Sendable {
                     saidWhy = "\(error)"
                 }
             }
+            if state.withLock({ $0.isFinished }) { break }
             try? await Task.sleep(for: .seconds(delay.next(using: &random)))
         }
         await client.close()
@@ -205,10 +229,10 @@ final class WorkerLink: Sendable {
         let (wakes, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let waiting = state.withLock { state in
             state.queue.begin(after: begin)
-            state.wake = wake
+            (state.wake, state.stream) = (wake, stream)
             return state.takeWaiting()
         }
-        defer { state.withLock { $0.wake = nil } }
+        defer { state.withLock { ($0.wake, $0.stream) = (nil, nil) } }
         resume(waiting)
         wake.yield()
         try await withThrowingTaskGroup(of: Void.self) { group in

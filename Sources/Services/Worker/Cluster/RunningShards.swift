@@ -205,11 +205,16 @@ final class RunningShards: Sendable {
         return state.withLock { state in
             if state.ownership.primary.contains(shard) { return bytes }
             if state.ownership.feed.shards.contains(shard), let primary = state.ownership.map?.primary(of: shard) {
-                state.replicaReports.add(bytes, of: shard, for: primary.incarnation)
+                if state.replicaReports.reportedShards.contains(shard) { return bytes }
+                state.replicaReports.add(bytes, hasEvents: !outbox.events.isEmpty, of: shard, for: primary.incarnation)
             }
             return nil
         }
     }
+
+    /// Sets the shards whose reports this worker sends for a primary that lags.
+    /// - Returns: their retained reports.
+    func startReporting(_ shards: ShardSet) -> [[UInt8]] { state.withLock { $0.replicaReports.take(reporting: shards) } }
 
     /// Counts a query that used an older map.
     /// - Returns: whether it is the first with this epoch.
@@ -302,48 +307,4 @@ final class RunningShards: Sendable {
     }
 
     func noteMalformed() { state.withLock { $0.malformed += 1 } }
-}
-
-/// Recent reports of the shards for which this worker is the replica. Their primary sends the same ones, unless it dies.
-private struct ReplicaReports {
-    private struct RetainedReport {
-        let shard: Int
-        let at: ContinuousClock.Instant
-        let bytes: [UInt8]
-        /// The incarnation of the worker that should send it.
-        let primary: UInt64
-        /// Whether this worker has received all of the shard's datagrams since.
-        var isFed = true
-    }
-
-    /// A dead worker is noticed after three seconds; then its replica sends the reports that it may not have sent. If the
-    /// leader dies as well, the next one starts some seconds later, and waits as long again for the workers in the map.
-    private static let keptSeconds = 20
-    private static let countMax = 4_096
-
-    private var kept: [RetainedReport] = []
-
-    mutating func add(_ bytes: [UInt8], of shard: Int, for primary: UInt64) {
-        kept.append(RetainedReport(shard: shard, at: .now, bytes: bytes, primary: primary))
-        forgetOld()
-        kept.removeFirst(max(0, kept.count - ReplicaReports.countMax))
-    }
-
-    /// Removes and returns the reports that this worker has to send under a new map: those of shards that it takes over, and those
-    /// of workers that are gone. Such a worker's shard may have moved just before, with a state that no longer has them to report.
-    mutating func take(by map: ShardMap, _ change: OwnershipChange) -> [[UInt8]] {
-        forgetOld()
-        let workers = Set(map.workers.map(\.incarnation))
-        let isDue = { (one: RetainedReport) in one.isFed && change.primary.contains(one.shard) || !workers.contains(one.primary) }
-        defer {
-            kept.removeAll(where: isDue)
-            for place in kept.indices where !change.fed.contains(kept[place].shard) { kept[place].isFed = false }
-        }
-        return kept.filter(isDue).map(\.bytes)
-    }
-
-    private mutating func forgetOld() {
-        let now = ContinuousClock.now
-        kept.removeFirst(kept.prefix { $0.at.duration(to: now) > .seconds(ReplicaReports.keptSeconds) }.count)
-    }
 }

@@ -137,7 +137,9 @@ extension WorkerNode: MemberDuties {
                 return state.deviceNames
             }
             await running?.pool.setDeviceNames(names)
-        case .dataPath(let order): sources.follow(order.ingestNodes)
+        case .dataPath(let order):
+            sources.follow(order.ingestNodes)
+            for bytes in running?.startReporting(order.reportedShards) ?? [] { state.withLock { $0.link }?.report(bytes) }
         case .outbound(let isAllowed): parts.outbound.set(isOpen: isAllowed)
         case .released: state.withLock { $0.isReleased = true }
         case .taken, .heard, .refused, .tenantPorts, .identity: break

@@ -30,7 +30,7 @@ extension WorkerNode: StreamAcceptor {
         case ClusterPath.shards: try await ShardGiver(stream: stream, running: running).serve()
         case ClusterPath.history: try await HistoryResponder(stream: stream, host: running.pool.history ?? DisabledHistory()).answer()
         default:
-            try await Answerer(stream: stream, running: running, logger: logger).answer()
+            try await Answerer(stream: stream, running: running, missingIngestNodes: sources.missingCount, logger: logger).answer()
         }
     }
 
@@ -47,6 +47,8 @@ extension WorkerNode: StreamAcceptor {
                     if messages.isEmpty { break }
                     try await self.take(messages, of: ingest, running) { finish.yield($0) }
                 }
+                // Only an ingest node that has delivered everything ends its stream; any failure throws.
+                self.sources.stopped(ingest)
                 finish.finish()
             }
             defer { group.cancelAll() }
@@ -77,6 +79,7 @@ extension WorkerNode: StreamAcceptor {
             switch header.kind {
             case .datagrams: read.append((batch, header))
             case .time:
+                sources.heard(ingest)
                 running.batches.giveBack(batch)
                 passOn()
                 running.resumeHistoryOwnership(sentUnder: header.epoch, at: ShardExecutor.clockTime(announcing: header.time))

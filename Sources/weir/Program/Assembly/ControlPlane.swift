@@ -225,9 +225,6 @@ extension Job {
 }
 
 extension ControlPlane.Node {
-    /// Datagrams that wait for longer than this may be missed by the checks. Unit: milliseconds.
-    private static let lagMax = 5000
-
     fileprivate func observing(_ pause: WritePause) -> ControlPlane.Node {
         var node: ControlPlane.Node = self
         node.records = records.observing(pause)
@@ -256,14 +253,8 @@ extension ControlPlane.Node {
                 case .gone: .gone
                 }
         }
-        status.ingestNodes = (cluster.snapshot?.members ?? []).filter {
-            $0.join.role == .ingest && !$0.heartbeat.isDraining
-        }.map {
-            member in
-            CollectorStatus.IngestNode(
-                name: member.join.name,
-                isReceiving: member.state == .up && member.heartbeat.lagMilliseconds < Self.lagMax)
-        }
+        status.ingestNodes = cluster.snapshot?.ingestNodeStatuses ?? []
+        status.faultyLinks = cluster.snapshot?.faultyLinks ?? []
         return status
     }
 }

@@ -11,6 +11,8 @@ package struct Check: Sendable {
         case collector
         /// The redundancy of the coordinators.
         case coordinators
+        /// The links between Weir's own nodes.
+        case clusterLinks
         case device(IPAddress, ifIndex: UInt32?)
         /// - Parameter troubledSince: distinguishes the job from earlier ones with its ID.
         case job(String, troubledSince: Int64)
@@ -36,6 +38,7 @@ extension FabricReport {
         switch check.object {
         case .collector: checkCollector(check)
         case .coordinators: coordinators.result
+        case .clusterLinks: clusterLinks.check(at: time)
         case .job(let id, let start): jobs.check(check, job: id, start: start)
         case .device(let agent, let ifIndex): result(of: check, at: agent, ifIndex)
         }

@@ -22,6 +22,7 @@ package struct CollectorStatus: Sendable {
 
     /// nil in a single server.
     package var ingestNodes: [IngestNode]?
+    package var faultyLinks: [FaultyLink] = []
     /// Whether each worker is running, by name. Those that leave in an orderly way are not listed.
     package var workers: [String: Bool] = [:]
     /// By name, including the leader. Those that stop in an orderly way are not listed.
@@ -110,11 +111,13 @@ struct CollectorHealth: Sendable {
         let dropped = status.dropped - min(status.dropped, last.dropped)
         let received = status.received - min(status.received, last.received)
         let isOverloaded = operationalSince != nil && dropped > received
-        let isBlind = status.ingestNodes != nil && receiving.isEmpty || !missing.isEmpty || isOverloaded
+        let lossyLinks = status.faultyLinks.filter(\.affectsResults)
+        let mayMissAnyAgent = isOverloaded || !lossyLinks.isEmpty
+        let isBlind = status.ingestNodes != nil && receiving.isEmpty || !missing.isEmpty || mayMissAnyAgent
         let isInterrupted = status.pause > 0 || status.hasClockJumped || operationalSince == nil
         let lastLoss = receiving.isEmpty ? nil : missing.values.map(\.since).max()
         liveness.partialOutageSince = lastLoss.map {
-            isInterrupted || isOverloaded ? now : max($0, liveness.partialOutageSince ?? now)
+            isInterrupted || mayMissAnyAgent ? now : max($0, liveness.partialOutageSince ?? now)
         }
         if isBlind || isInterrupted {
             operationalSince = now
@@ -134,12 +137,13 @@ struct CollectorHealth: Sendable {
             healthySince = now
         }
         // A new installation has nothing to miss.
-        if !liveness.contacts.isEmpty || !missing.isEmpty || outage != nil {
+        if !liveness.contacts.isEmpty || !missing.isEmpty || !lossyLinks.isEmpty || outage != nil {
             if hasLostShard { note("A shard has lost its state", hasLostData: true, at: now) }
             if isOverloaded, status.pause == 0 {
                 note("Weir is overloaded: the kernel drops most datagrams", hasLostData: true, at: now)
             }
             if status.ingestNodes != nil { checkIngestNodes(liveness, at: now) }
+            if !lossyLinks.isEmpty { note("\(lossyLinks.summary); results are partial", at: now) }
             // The last cause is shown, and a missing worker also holds up the ingest nodes.
             if !status.isComplete {
                 note("Some shards do not respond, so Weir does not know the state of their agents", at: now)
@@ -229,8 +233,9 @@ struct CollectorHealth: Sendable {
         } else if !missing.isEmpty, hasFailed || liveness.unheardCount(since: since, overdueAt: now) > 0 {
             let unheard = liveness.unheardCount(since: since)
             let subject = missing.count == 1 ? "The ingest node \(names) is" : "The ingest nodes \(names) are"
+            let state = hasFailed ? "down or cut off from the cluster" : "not receiving sFlow"
             note(
-                "\(subject) not receiving sFlow; switches not heard since then: \(unheard)", since: since,
+                "\(subject) \(state); switches not heard since then: \(unheard)", since: since,
                 hasLostData: true, at: now)
         }
     }

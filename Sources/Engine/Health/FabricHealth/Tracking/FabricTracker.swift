@@ -28,6 +28,7 @@ package struct FabricReport: Sendable {
     fileprivate(set) var collector = CollectorHealth()
     fileprivate(set) var workers = LostWorkers()
     fileprivate(set) var coordinators = LostCoordinators()
+    fileprivate(set) var clusterLinks = FaultyLinks()
     fileprivate(set) var sampling = SamplingProblems()
     fileprivate(set) var coverage = CoverageProblems()
     fileprivate(set) var jobs = JobFindings()
@@ -128,6 +129,7 @@ package struct FabricTracker: Sendable {
         report.collector = collector
         report.workers.update(status.workers, at: now)
         report.coordinators.update(status.coordinators, at: now)
+        report.clusterLinks.update(status, at: now)
         report.liveness.findSilentSwitches(
             isolated: report.liveness.partialOutageSince == nil ? [] : isolatedSwitches, at: now)
         retireSilentServers(at: now)
@@ -150,7 +152,9 @@ package struct FabricTracker: Sendable {
         report.silentLoss = report.silentLoss.updated(in: report)
         let uncounted = report.silentLoss.problems + report.bursts.problems(at: now)
         let attributed = report.overloads.traced(faults + uncounted, in: report).map(links.attributed)
-        let redundancy = [report.workers.check(at: now), report.coordinators.result]
+        let redundancy = [
+            report.workers.check(at: now), report.coordinators.result, report.clusterLinks.check(at: now),
+        ]
         let own = ([collector.check(report.liveness, at: now)] + redundancy).compactMap(\.problem)
         let silent = Impact(report).withCommonCauses(silent: silentSwitches(links))
         let problems = own + silent + report.forwarding.adding(to: links.problems + attributed, in: report)

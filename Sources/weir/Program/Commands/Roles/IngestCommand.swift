@@ -120,7 +120,7 @@ struct IngestCommand {
     private func drain(_ forwarder: ShardForwarder) async -> Bool {
         await withTaskGroup(of: Bool.self) { group in
             group.addTask {
-                await forwarder.drain()
+                await forwarder.finish()
                 return true
             }
             group.addTask {
