@@ -76,6 +76,15 @@ import Testing
         #expect(worker.hear(3) == 1)
     }
 
+    @Test func aNodeThatIsLostInItsFirstSecondIsMissing() {
+        var worker = Worker()
+        worker.list([1: "a", 2: "b", 3: "c"], areConnected: false)
+        worker.roster.heard(3, now: worker.now)
+        worker.list([1: "a", 2: "b", 3: "c", 4: "d"])
+        worker.list([1: "a", 2: "b", 4: "d"])
+        #expect(worker.hear(1, 2, 4) == 1)
+    }
+
     @Test func aNodeThatNeverConnectedIsExpectedWhileItIsListed() {
         var worker = Worker()
         worker.list([1: "a", 2: "b", 3: "c"], areConnected: false)

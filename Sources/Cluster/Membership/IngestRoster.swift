@@ -41,8 +41,10 @@ package struct IngestRoster: Sendable {
             nodes[incarnation] = Node(name: link.name, listedState: link.state, lastHeard: now)
         }
         let count = expectedCount
-        for incarnation in added.keys {
-            nodes[incarnation]?.hasConnected = connected.contains(incarnation)
+        for incarnation in added.keys { nodes[incarnation]?.formerCount = count }
+        // A new node does not replace one that is still there.
+        for incarnation in connected where nodes[incarnation]?.isSilent(now) == false {
+            nodes[incarnation]?.hasConnected = true
             nodes[incarnation]?.formerCount = count
         }
     }

@@ -6,6 +6,7 @@ from weirtest.partitions import partitionable
 from weirtest.traffic import Traffic
 
 from cluster.test_event_losses import AGENTS, THRESHOLD, events
+from cluster.test_faults import member
 
 MARK = "weir-missing-ingest"
 OPTIONS = ["--shards", 16]
@@ -39,6 +40,7 @@ def wait_for_datagrams(cluster, name, network):
         return f"10.0.{network}.1" in cluster.front.json("/agents/json")
 
     wait_until(f"{name} forwards datagrams", arrive, 30)
+    wait_until("and has reported its map", lambda: member(cluster.front, name)["epoch"] > 0, 30)
 
 
 def test_a_worker_loses_the_ingest_node():

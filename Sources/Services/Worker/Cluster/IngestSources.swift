@@ -28,6 +28,7 @@ final class IngestSources: Sendable {
         state.withLock { state in
             let count = (state.streams[incarnation]?.count ?? 0) + change
             state.streams[incarnation] = count > 0 ? (name, count) : nil
+            if change > 0 { state.roster.heard(incarnation, now: monotonicNow) }
         }
     }
 
