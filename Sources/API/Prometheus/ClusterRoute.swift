@@ -24,8 +24,9 @@ package enum ClusterRoute {
         ) { _ in
             var text = ClusterText()
             if let map = view.map { text.add(map, of: view) }
-            if let status = view.snapshot { text.add(status) }
-            if let store = view.storeStatus { text.add(store) }
+            // An acting leader accepts no changes, which the alert on a missing leader must report.
+            if let status = view.snapshot, !view.mandate.isActing { text.add(status) }
+            if let store = view.storeStatus, !view.mandate.isActing { text.add(store) }
             return .text(text.text + coordinatorText(view) + StreamRoute.text(view.counters.snapshot))
         }
     }

@@ -75,7 +75,7 @@ extension LeaderAbsence {
     fileprivate var json: JSONValue {
         .members([
             "reason": .string(reason), "message": .string(message), "error": error.map(JSONValue.string),
-            "advice": .string(advice), "sinceMs": age(of: since),
+            "advice": .string(advice), "sinceMs": age(of: since), "monitoredBy": monitoredBy.map(JSONValue.string),
         ])
     }
 }

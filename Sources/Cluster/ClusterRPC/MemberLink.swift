@@ -136,7 +136,7 @@ package final class MemberLink: Sendable {
             let client = peers.client(to: search.target, connectTimeoutSeconds: search.connectTimeoutSeconds)
             defer { Task { await client.close() } }
             do throws(PeerError) {
-                _ = try await openMemberStream(client)
+                _ = try await openMemberStream(client, to: search.address)
                 _ = try await client.open(ClusterPath.admission)
                 return true
             } catch {
@@ -210,7 +210,7 @@ package final class MemberLink: Sendable {
     {
         defer { Task { await client.close() } }
         do throws(PeerError) {
-            let stream = try await openMemberStream(client)
+            let stream = try await openMemberStream(client, to: address)
             var join = configuration.join
             join.epoch = await duties.heartbeat().epoch
             join.map = state.withLock { $0.map }
@@ -227,16 +227,16 @@ package final class MemberLink: Sendable {
                 await duties.follow(try await receiveOrder(on: stream))
             }
             await duties.follow(.welcome(terms))
-            return await speak(on: stream, client, duties)
+            return await speak(on: stream, client, duties, SuccessorSearch(leader: leaderIdentity, at: address))
         } catch {
             return error
         }
     }
 
     /// Opens a stream to a leader that this member may join.
-    private func openMemberStream(_ client: PeerClient) async throws(PeerError) -> MessageStream {
+    private func openMemberStream(_ client: PeerClient, to address: PeerAddress) async throws(PeerError) -> MessageStream {
         let stream = try await client.open(ClusterPath.member)
-        if let objection = await leaderCheck.objection(to: try stream.peer) {
+        if let objection = await leaderCheck.objection(to: try stream.peer, at: address) {
             throw PeerError(.identity, objection)
         }
         return stream
@@ -271,7 +271,9 @@ package final class MemberLink: Sendable {
         }
     }
 
-    private func speak(on stream: MessageStream, _ client: PeerClient, _ duties: any MemberDuties) async -> PeerError {
+    private func speak(
+        on stream: MessageStream, _ client: PeerClient, _ duties: any MemberDuties, _ successors: SuccessorSearch
+    ) async -> PeerError {
         let (wakes, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         state.withLock {
             $0.wake = wake
@@ -281,7 +283,11 @@ package final class MemberLink: Sendable {
         }
         wake.yield()
         let error = await withTaskGroup(of: PeerError?.self) { group in
-            group.addTask { await self.listen(on: stream, duties) }
+            group.addTask { await self.listen(on: stream, duties, successors) }
+            group.addTask {
+                await successors.run(among: self.coordinators, peers: self.peers)
+                return nil
+            }
             group.addTask(executorPreference: ReservedExecutor.membership) {
                 await self.tell(on: stream, duties, when: wakes)
             }
@@ -303,7 +309,7 @@ package final class MemberLink: Sendable {
         return error
     }
 
-    private func listen(on stream: MessageStream, _ duties: any MemberDuties) async -> PeerError {
+    private func listen(on stream: MessageStream, _ duties: any MemberDuties, _ successors: SuccessorSearch) async -> PeerError {
         do throws(PeerError) {
             while let order: MemberOrder = try await stream.receive() {
                 switch order {
@@ -312,6 +318,7 @@ package final class MemberLink: Sendable {
                     progress.notify()
                 case .heard(let number):
                     for waiting in state.withLock({ $0.takeWaiting(heard: number) }) { waiting.resume() }
+                case .acting(let isActing): successors.setActive(isActing)
                 case .identity(let identity): peers.identity.update { $0.follow(identity) }
                 case .welcome, .map, .definitions, .settled, .released, .refused, .tenantPorts, .deviceNames, .outbound, .dataPath:
                     await duties.follow(order)

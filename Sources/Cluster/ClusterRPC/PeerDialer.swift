@@ -44,7 +44,7 @@ package struct PeerDialer: Sendable {
         PeerClient(configuration(for: target, onAccepted: onAccepted), group: group, logger: logger)
     }
 
-    func client(to target: PeerTarget, connectTimeoutSeconds: Double) -> PeerClient {
+    package func client(to target: PeerTarget, connectTimeoutSeconds: Double) -> PeerClient {
         var configuration = configuration(for: { target })
         configuration.connectTimeoutSeconds = connectTimeoutSeconds
         return PeerClient(configuration, group: group, logger: logger)

@@ -128,6 +128,10 @@ private final class Campaign<Part: Election>: Sendable {
 
     private func takeTurns() async {
         while !Task.isCancelled {
+            if lease.isAbstaining, tenure.withLock({ $0.end }) == nil {
+                await time.sleep(Campaign.watchPause)
+                continue
+            }
             do throws(StoreFault) {
                 let begin = time.elapsed(), turn = try await election.turn()
                 var pause = turn.pause

@@ -42,6 +42,11 @@ package actor OwnValue {
         }
     }
 
+    /// Whether the store has a value that this process has read or written. False if it has lost the value.
+    package func isCurrent() async throws(StoreFault) -> Bool {
+        try await store.read(key).map { known.contains($0.bytes) } ?? false
+    }
+
     /// The store's value if this process wrote it; the next write then continues from its revision.
     private func adoptKnown() async throws(StoreFault) -> [UInt8]? {
         guard let kept = try await store.read(key), known.contains(kept.bytes) else { return nil }

@@ -26,6 +26,8 @@ package enum MemberOrder: Sendable {
     case identity(ClusterIdentity)
     /// For workers: whether they may write to the bucket, which those of a copy must not until it is promoted.
     case outbound(isAllowed: Bool)
+    /// Whether the leader has lost its store, so that another one may be elected without its knowledge.
+    case acting(Bool)
     /// For workers; sent when it has changed.
     case dataPath(DataPathOrder)
 }
@@ -68,6 +70,9 @@ extension MemberOrder: WireCodable {
         case .outbound(let isAllowed):
             writer.write(byte: 23)
             writer.write(isAllowed)
+        case .acting(let isActing):
+            writer.write(byte: 40)
+            writer.write(isActing)
         case .dataPath(let order):
             writer.write(byte: 30)
             writer.write(order)
@@ -89,6 +94,7 @@ extension MemberOrder: WireCodable {
         case 22: self = .identity(try reader.value())
         case 23: self = .outbound(isAllowed: try reader.value())
         case 30: self = .dataPath(try reader.value())
+        case 40: self = .acting(try reader.value())
         default: throw reader.fault(.badValue)
         }
     }

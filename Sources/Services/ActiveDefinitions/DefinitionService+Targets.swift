@@ -27,6 +27,10 @@ extension DefinitionService {
         package var maySend: @Sendable () -> Bool = { true }
         /// Why a change may not enable automatic mitigation; nil if it may.
         package var mitigationRefusal: @Sendable () -> String? = { nil }
+        /// Whether this is a coordinator that acts as the leader while its store is unavailable.
+        package var leadsWithoutStore: @Sendable () -> Bool = { false }
+        /// Why such a leader may not change mitigations; nil if it may.
+        package var provisionalRefusal: @Sendable () -> String? = { nil }
         /// Sends the complete set to other nodes, which compile it themselves. nil where there are none.
         package var spread: (@Sendable (DefinitionSet) async -> Void)?
 

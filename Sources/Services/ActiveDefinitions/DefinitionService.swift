@@ -30,14 +30,14 @@ package actor DefinitionService {
     private let latest = Mutex(DefinitionSet.empty)
     /// The active definitions for queries, which do not wait for the actor during a change.
     package nonisolated var active: DefinitionSet { latest.withLock { $0 } }
-    private var programs: FlowPrograms
+    private(set) var programs: FlowPrograms
     private var files: AddressFiles
     let targets: Targets
     private let store: (any DefinitionKeeper)?
     private let reservedMetricNames: Set<String>
     private let catalogue: Catalogue
     private let definitionsMax: Int
-    private let report: @Sendable (String) -> Void
+    let report: @Sendable (String) -> Void
     /// The last turn that was started.
     private var lastTurn: Task<Void, Never>?
     /// Changes for the next turn.
@@ -46,8 +46,10 @@ package actor DefinitionService {
     private(set) var plan = RoutingPlan()
     private var gracePeriods = GracePeriods()
     /// Kinds with active changes that the cluster store does not have yet.
-    private var unreplicated: Set<DefinitionKind> = []
-    private var isReplicating = false
+    var unreplicated: Set<DefinitionKind> = []
+    var isReplicating = false
+    /// The mitigations in the cluster store, while the active ones are provisional.
+    var storedMitigations: MitigationSet?
     /// Whether the definitions come from another node.
     private(set) var isFollower = false
     private var received = ReceivedDefinitions()
@@ -221,7 +223,7 @@ package actor DefinitionService {
         DefinitionStore.messages(suspect: absent.map(\.description), in: "the definitions").forEach(report)
         isFollower = false
         received = ReceivedDefinitions()
-        unreplicated = []
+        (unreplicated, storedMitigations) = ([], nil)
         await putInForce(set, programs, kinds: DefinitionKind.allCases, isStart: true)
     }
 
@@ -230,7 +232,7 @@ package actor DefinitionService {
         await followFiles()
         let programs = try programs.changed(from: current, to: set)
         isFollower = true
-        unreplicated = []
+        (unreplicated, storedMitigations) = ([], nil)
         await putInForce(set, programs, kinds: DefinitionKind.allCases.filter { !set.isSame(as: current, in: $0) })
     }
 
@@ -316,37 +318,7 @@ package actor DefinitionService {
         await putInForce(set, programs, kinds: kinds)
     }
 
-    /// Begins at once, and then pauses between rounds so that it takes about a fifth of the time.
-    private func replicateInBackground(_ kinds: [DefinitionKind]) {
-        unreplicated.formUnion(kinds)
-        guard !isReplicating else { return }
-        isReplicating = true
-        Task {
-            var hasFailed = false
-            while !unreplicated.isEmpty {
-                let start = ContinuousClock.now
-                do {
-                    try await inTurn { try await $0.replicate() }
-                    hasFailed = false
-                } catch {
-                    if !hasFailed { report("failed to replicate the routes of scripts, retrying: \(error)") }
-                    hasFailed = true
-                }
-                let pause = hasFailed ? .seconds(1) : start.duration(to: .now) * 4
-                try? await Task.sleep(for: min(max(pause, .milliseconds(50)), .seconds(2)))
-            }
-            isReplicating = false
-        }
-    }
-
-    private func replicate() async throws {
-        guard !unreplicated.isEmpty else { return }
-        try await keep(current, kinds: DefinitionKind.allCases.filter(unreplicated.contains))
-        unreplicated = []
-        await targets.spread?(current)
-    }
-
-    private func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws {
+    func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws {
         if !kinds.isEmpty { try await store?.keep(set, kinds: kinds) }
     }
 
@@ -359,7 +331,7 @@ package actor DefinitionService {
 
     /// Topology first, since flows use its names; flows before thresholds, which test them.
     /// - Parameter spread: runs before queries on this node see the set.
-    private func activate(
+    func activate(
         _ set: DefinitionSet, _ programs: FlowPrograms, kinds: [DefinitionKind], isStart: Bool = false,
         spread: () async -> Void = {}
     ) async {

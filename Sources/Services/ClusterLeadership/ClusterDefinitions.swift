@@ -24,6 +24,7 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     private let store: ReservingStore
     private let reader: DocumentReader
+    private let mandate: Mandate
     private let logger: Logger
     private var term: Term?
     /// The last write that was started.
@@ -35,8 +36,10 @@ package actor ClusterDefinitions: DefinitionKeeper {
     /// Number of stored definitions that were invalid when this leader loaded them.
     private let skippedCount = Atomic(0)
 
-    package init(store: ReservingStore, logger: Logger) {
+    /// - Parameter mandate: nil outside a coordinator.
+    package init(store: ReservingStore, mandate: Mandate? = nil, logger: Logger) {
         self.store = store
+        self.mandate = mandate ?? Mandate()
         self.logger = logger
         reader = DocumentReader(ClusterDefinitions.key, in: store)
     }
@@ -207,6 +210,9 @@ package actor ClusterDefinitions: DefinitionKeeper {
         }
     }
 
+    /// Whether the store has the document that this leader has last read or written.
+    func isCurrent() async throws(StoreFault) -> Bool { try await term?.writer.isCurrent() ?? false }
+
     /// Returns when another process has written the document while this coordinator leads.
     func waitForConflict() async { await term?.writer.waitForConflict() }
 
@@ -235,7 +241,9 @@ package actor ClusterDefinitions: DefinitionKeeper {
                 before?.cancel()
             }
             do throws(StoreFault) {
-                guard let term, term.writer === writer else { throw StoreFault(.rejected, "this coordinator is no longer the leader") }
+                guard let term, term.writer === writer, !mandate.isActing else {
+                    throw StoreFault(.rejected, "this coordinator is no longer the leader")
+                }
                 return .success(try await write(sections ?? term.stored, in: term))
             } catch {
                 return .failure(error)

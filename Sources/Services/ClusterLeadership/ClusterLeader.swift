@@ -32,6 +32,7 @@ package actor ClusterLeader {
     private var definitions: WorkerDefinitions?
     private var waiting: [Waiting] = []
     private var feeds = MemberFeeds()
+    private var acting = ActingSessions()
     private let reviews = ChangeSignal()
     private var clocks = IngestClocks()
     /// The last report accepted from each worker process, by its incarnation.
@@ -101,6 +102,15 @@ package actor ClusterLeader {
 
     // MARK: Members
 
+    var hasWorkers: Bool { !membership.alive(.worker, now: monotonicNow).isEmpty }
+
+    /// Whether at least half of the map's workers send heartbeats to this leader.
+    var isFollowed: Bool {
+        let alive = Set(membership.alive(.worker, now: monotonicNow).map(\.join.incarnation))
+        let count = membership.map.workers.count { alive.contains($0.incarnation) }
+        return count > 0 && count * 2 >= membership.map.workers.count
+    }
+
     /// Serves the stream of a member from its first message to its end.
     func serve(_ stream: MessageStream) async throws {
         stream.accept()
@@ -151,6 +161,7 @@ package actor ClusterLeader {
 
     private func left(_ name: String, _ session: MemberSession) {
         membership.disconnected(name, connection: session.connection)
+        acting.remove(session)
         if sessions[name]?.connection == session.connection { sessions[name] = nil }
         logger.notice("Member disconnected", metadata: ["name": "\(name)"])
     }
@@ -177,6 +188,7 @@ package actor ClusterLeader {
             clocks.check(join.name, heartbeat, logger: logger)
             if !isRoutine { await review() }
         case .outbox(let number, let message):
+            guard acting.acceptsReport(on: session, isActing: view.mandate.isActing) else { break }
             guard let outbox = counted(number, message, of: join) else { return false }
             sequencer.add(outbox) { session.send(.taken(number: number)) }
         }
@@ -208,6 +220,7 @@ package actor ClusterLeader {
     private func review() async {
         membership.forgetGone(now: monotonicNow)
         forgetGone()
+        acting.update(sessions.values, isActing: view.mandate.isActing)
         await renewIdentity()
         membership.reviewDataPaths(now: monotonicNow)
         await renewMap()
@@ -226,7 +239,7 @@ package actor ClusterLeader {
     }
 
     private func renewIdentity() async {
-        if identity.cluster.id == nil, !isDrawingID, membership.needsClusterID(now: monotonicNow) {
+        if identity.cluster.id == nil, !isDrawingID, view.mandate.mayWrite, membership.needsClusterID(now: monotonicNow) {
             isDrawingID = true
             defer { isDrawingID = false }
             do { try await identity.drawID() } catch { logWriteFailure("Failed to persist the cluster ID", "\(error)") }
@@ -272,7 +285,7 @@ package actor ClusterLeader {
     }
 
     private func renewMap() async {
-        guard !isWriting, let next = membership.nextMap(now: monotonicNow) else { return }
+        guard !isWriting, view.mandate.mayWrite, let next = membership.nextMap(now: monotonicNow) else { return }
         isWriting = true
         defer { isWriting = false }
         do throws(StoreFault) {

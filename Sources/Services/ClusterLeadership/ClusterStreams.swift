@@ -22,14 +22,25 @@ package struct ClusterStreams: StreamAcceptor {
     package func accepts(path: String) -> Bool {
         [
             ClusterPath.member, ClusterPath.forward, ClusterPath.events, ClusterPath.time, ClusterPath.workloads, ClusterPath.labels,
-            ClusterPath.admission, LossReport.path, FollowerWarnings.path,
+            ClusterPath.admission, LossReport.path, FollowerWarnings.path, OtherLeaderNotice.path, StandbyUpdate.path,
+            IsolationCheck.path,
         ].contains(
             path)
     }
 
     package func serve(_ stream: MessageStream) async throws {
         guard let node = node() else { throw StreamRefusal(status: 503, message: "this coordinator is still starting") }
-        guard let leader = await node.leader else { throw referral(to: await node.confirmedLeader, on: stream) }
+        if stream.path == OtherLeaderNotice.path { return await node.noteOtherLeader(at: OtherLeaderNotice.receive(stream)) }
+        if stream.path == ClusterPath.member { await node.noteJoinRequest(of: try stream.peer) }
+        let needsLease = [ClusterPath.events, LossReport.path].contains(stream.path)
+        guard let leader = needsLease ? await node.leader : await node.monitoringLeader else {
+            throw referral(to: await node.confirmedLeader, on: stream)
+        }
+        if stream.path == StandbyUpdate.path { return try await node.serveStandby(on: stream, as: leader) }
+        if stream.path == IsolationCheck.path {
+            stream.accept()
+            return await node.noteReferral(to: leader)
+        }
         if stream.path == ClusterPath.admission {
             if let reason = await leader.identity.admit(try stream.peer) { throw StreamRefusal(status: 403, message: reason) }
             return stream.accept()
@@ -44,6 +55,9 @@ package struct ClusterStreams: StreamAcceptor {
         }
         guard stream.path == ClusterPath.forward else { return try await leader.serve(stream) }
         guard let forwarded: ForwardedRequest = try await stream.receive() else { return }
+        guard node.mandate.mayWrite || LeaderForwarding.isMonitoring(forwarded.request.path, method: forwarded.request.method) else {
+            throw referral(to: nil, on: stream)
+        }
         let response = try await stream.sendingKeepalives { await respond(forwarded.request, stream) }
         if stream.headers[ForwardedDownload.field] != nil { return try await ForwardedDownload.send(response, on: stream) }
         let message = try await stream.sendingKeepalives {

@@ -6,7 +6,7 @@ package import AgentRecords
 internal import Bytes
 internal import Clocks
 package import ClusterRPC
-package import ClusterStore
+internal import ClusterStore
 package import Definitions
 package import EventLogs
 package import Logging
@@ -14,64 +14,32 @@ package import Membership
 internal import NetworkTopology
 package import Queries
 package import ShardEngine
-package import Supervision
+internal import Supervision
 internal import Transport
 internal import Wire
 
 package actor CoordinatorNode {
-    package struct Configuration: Sendable {
-        package var candidate: Candidate
-        /// The program's version, for users.
-        package var version = ""
-        /// If the store has this cluster ID, it is a copy that gets a new one.
-        package var adoptedID: ClusterID?
-        /// Follows the store.
-        package var outbound: OutboundGate = OutboundGate(isOpen: nil)
-        /// A leader replaces the numbers of shards and replicas in `membership` and `terms` with these.
-        package var layout = ClusterLayout()
-        package var membership: Membership.Configuration
-        package var terms: ClusterTerms
-        /// Definitions that are applied to the stored ones whenever this coordinator becomes the leader.
-        package var define: DefineFile?
-        /// The topology of the simulated network, used when an ingest node sends it and no topology was defined.
-        package var demoTopology: @Sendable () throws -> Definition
-
-        package init(
-            candidate: Candidate, membership: Membership.Configuration, terms: ClusterTerms, define: DefineFile?,
-            demoTopology: @escaping @Sendable () throws -> Definition
-        ) {
-            self.demoTopology = demoTopology
-            self.define = define
-            self.candidate = candidate
-            self.membership = membership
-            self.terms = terms
-        }
-
-        fileprivate func resolved(stored map: ShardMap?) -> (Membership.Configuration, ClusterTerms) {
-            var (membership, terms) = (membership, terms)
-            (terms.shardCount, terms.replicas) = (layout.shardCount(stored: map), layout.replicas(stored: map))
-            (membership.shardCount, membership.replicas) = (terms.shardCount, terms.replicas)
-            return (membership, terms)
-        }
-    }
-
     private let configuration: Configuration
-    private let store: ReservingStore
-    private let definitions: DefinitionService
-    private let keptDefinitions: ClusterDefinitions
+    let store: ReservingStore
+    let definitions: DefinitionService
+    let keptDefinitions: ClusterDefinitions
     private let events: EventLog
     private let follower: EventFollower
     let view: ClusterView
-    private let peers: PeerDialer
+    let peers: PeerDialer
     private let registry: ClusterRegistry
-    private let logger: Logger
+    let logger: Logger
     private var role = Role.none
-    private var termCount = 0
-    private let lease = LeaderLease()
+    private(set) var termCount = 0
     /// The leader object while its definitions are being loaded.
     private var starting: ClusterLeader?
     private var work: Task<Void, Never>?
     private var campaigning: Task<Void, Never>?
+    /// Runs while this coordinator acts as the leader without the store.
+    var acting: Task<Void, Never>?
+    private(set) var storelessStandby: StorelessStandby?
+    var isolation = IsolationCheck()
+    var lastReferralReport: ContinuousClock.Instant?
     /// Whether this coordinator has declined to lead, because another one has events that it lacks. Reset when somebody leads.
     private var hasYielded = false
     /// Whether the store must be read again at once, for example because another process has written what only the leader writes.
@@ -117,31 +85,32 @@ package actor CoordinatorNode {
     }
 
     nonisolated var roster: CoordinatorRoster { view.roster }
+    nonisolated var mandate: Mandate { view.mandate }
 
     /// Whether a coordinator uses the same store as this one.
     package nonisolated func isRegistered(_ coordinator: NodeIdentity) async -> Bool { await registry.isRegistered(coordinator) }
 
     /// The leader object, if this coordinator leads.
-    var leader: ClusterLeader? { if case .leading(let leader) = role, !lease.isOver { leader } else { nil } }
+    var leader: ClusterLeader? { mandate.mayWrite ? termLeader : nil }
 
-    /// Changes whenever this coordinator becomes the leader; nil while it is not.
-    package var leaderTerm: Int? { leader == nil ? nil : termCount }
+    /// The same until the term has ended, which may be long after its lease.
+    var termLeader: ClusterLeader? { if case .leading(let leader) = role { leader } else { nil } }
 
     /// Logs events of this coordinator's own, if it leads.
-    package func log(_ events: [ThresholdEvent]) { if !events.isEmpty { leader?.sequencer.add(Outbox(events: events), taken: {}) } }
+    package func log(_ events: [ThresholdEvent]) { if !events.isEmpty { termLeader?.sequencer.add(Outbox(events: events), taken: {}) } }
 
     /// Sends the ports of tenants to the ingest nodes, if this coordinator leads.
     package func publish(_ ports: [TenantPort]) async {
-        await leader?.publish(.tenantPorts(EncodedMessage(ports)))
+        await termLeader?.publish(.tenantPorts(EncodedMessage(ports)))
     }
 
     /// Sends names that were polled by SNMP to the workers, if this coordinator leads.
     package func publish(_ names: DeviceDirectory, isComplete: Bool) async {
-        await leader?.publish(.deviceNames(names, isComplete: isComplete))
+        await termLeader?.publish(.deviceNames(names, isComplete: isComplete))
     }
 
     /// How often followers have stopped responding since this coordinator became the leader.
-    package var followerLosses: Int { get async { await leader?.sequencer.followerLosses ?? 0 } }
+    package var followerLosses: Int { get async { await termLeader?.sequencer.followerLosses ?? 0 } }
 
     package var isLeading: Bool { leader != nil }
 
@@ -195,15 +164,14 @@ package actor CoordinatorNode {
     /// Leads or follows as the store says, until the task is cancelled, or until this coordinator should lead and cannot.
     /// Returning gives up the lead.
     private func campaign() async {
-        for await leadership in store.campaign(configuration.candidate, lease: lease) {
+        for await leadership in store.campaign(configuration.candidate, lease: mandate.lease) {
             view.election.note(leadership)
             switch leadership {
             case .leading(let term): guard await lead(term: term) else { return }
             case .following(let leader, _): await follow(leader)
             case .unknown(let fault):
                 logger.error("Cluster store unavailable; shard ownership is unchanged", metadata: ["error": "\(fault.message)"])
-                await rest()
-                work = Task { [view, store] in await view.election.findCause(in: store, reading: ClusterLeader.mapKey) }
+                if let termLeader { beginActing(as: termLeader) } else { await followWithoutStore() }
             }
         }
     }
@@ -219,11 +187,11 @@ package actor CoordinatorNode {
 
     /// If this coordinator leads, sends definitions to all workers and returns when they are active there.
     package func spread(_ set: DefinitionSet) async {
-        guard starting != nil || leader != nil else { return }
+        guard starting != nil || termLeader != nil else { return }
         let (document, forwarding) = await keptDefinitions.memberDocuments(of: set)
-        await (starting ?? leader)?.spreadForwarding(version: set.version, document: forwarding)
+        await (starting ?? termLeader)?.spreadForwarding(version: set.version, document: forwarding)
         if let starting { return await starting.begin(with: document) }
-        await leader?.spread(document)
+        await termLeader?.spread(document)
     }
 
     // MARK: Leading
@@ -231,12 +199,15 @@ package actor CoordinatorNode {
     /// - Returns: false when this coordinator cannot lead.
     private func lead(term: Int64) async -> Bool {
         if leader != nil { return true }
+        if mandate.isActing, let termLeader, await resume(termLeader) { return true }
         await rest()
+        // A request for the lease may have been under way when this coordinator promised not to lead.
+        while mandate.lease.isAbstaining, !Task.isCancelled { try? await Task.sleep(for: Mandate.pollInterval) }
         do {
             try await registry.register()
             let sequencer = try EventSequencer(
                 events: events, follower: follower, store: store.usingReserve,
-                kept: try await store.read(EventNumbers.key), logger: logger)
+                kept: try await store.read(EventNumbers.key), mandate: mandate, logger: logger)
             if await sequencer.isBehind(), !hasYielded {
                 hasYielded = true
                 logger.notice("Deferring leader election: another coordinator may have newer events")
@@ -295,7 +266,13 @@ package actor CoordinatorNode {
     /// Called when another process has overwritten the leader's data in the store. The next leader reads it first.
     private func beginAnew() {
         logger.error("Cluster state was modified by another writer; stepping down as leader to reload it")
-        isOvertaken = true
+        endCampaign(pausing: false)
+    }
+
+    /// Gives up the lead, and begins another campaign.
+    /// - Parameter pausing: whether to let another coordinator win the election first.
+    func endCampaign(pausing: Bool) {
+        isOvertaken = !pausing
         campaigning?.cancel()
     }
 
@@ -303,8 +280,7 @@ package actor CoordinatorNode {
     private func monitorSecrets() async {
         guard await keptDefinitions.monitorSecrets(publish: { [view] in view.secretWarnings = $0 }) else { return }
         logger.notice("The encryption key is available again; reloading the definitions")
-        isOvertaken = true
-        campaigning?.cancel()
+        endCampaign(pausing: false)
     }
 
     private func putDemoTopology() async {
@@ -360,18 +336,33 @@ package actor CoordinatorNode {
         }
     }
 
+    private func followWithoutStore() async {
+        await rest()
+        let standby = StorelessStandby(store: store, definitions: definitions, view: view, peers: peers, logger: logger)
+        storelessStandby = standby
+        work = Task { [view, store] in
+            async let _: Void = view.election.findCause(in: store, reading: ClusterLeader.mapKey)
+            await standby.run()
+        }
+    }
+
     private func noteInformed() { isInformed = true }
 
     /// Stops leading or following.
     private func rest() async {
         if let client = leaderClient { Task { await client.close() } }
         role = .none
+        storelessStandby = nil
+        acting.take()?.cancel()
         // They ask the next leader. Here they would get the events that they know once more, when this coordinator copies those of that one.
         events.dismissWaiting()
         work?.cancel()
         await keptDefinitions.rest()
         await work?.value
         work = nil
+        mandate.endActing()
+        view.election.noteMonitoring(by: nil)
+        if await definitions.mitigations.areProvisional { await definitions.revertMitigations() }
         view.note(nil as ClusterSnapshot?)
         roster.setLeading(false)
         view.storeStatus = nil

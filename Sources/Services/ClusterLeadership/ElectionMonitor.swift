@@ -32,8 +32,11 @@ package final class ElectionMonitor: Sendable {
         /// When this coordinator first lacked a working leader; nil while it has one.
         var leaderlessSince: ContinuousClock.Instant? = .now
         var takeoverFailure: (error: String, time: ContinuousClock.Instant)?
+        /// The coordinator that goes on monitoring while this one has no store.
+        var monitoringLeader: String?
     }
 
+    let mandate = Mandate()
     private let state = Mutex(State())
 
     /// Coordinators that cannot take over pass the lead around every few seconds. The failure remains the cause
@@ -80,6 +83,8 @@ package final class ElectionMonitor: Sendable {
         }
     }
 
+    func noteMonitoring(by leader: String?) { state.withLock { $0.monitoringLeader = leader } }
+
     func noteTakeoverFailure(_ error: String) {
         state.withLock { state in
             state.isElected = false
@@ -103,7 +108,8 @@ package final class ElectionMonitor: Sendable {
         state.withLock { state in
             let since = state.leaderlessSince ?? .now
             state.leaderlessSince = since
-            return LeaderAbsence(cause: ElectionMonitor.cause(in: state, forwardingError), since: since)
+            let cause = ElectionMonitor.cause(in: state, forwardingError)
+            return LeaderAbsence(cause: cause, since: since, monitoredBy: state.monitoringLeader)
         }
     }
 

@@ -28,6 +28,7 @@ actor EventSequencer {
     private let events: EventLog
     nonisolated let kept: OwnValue
     private let follower: EventFollower
+    private let mandate: Mandate
     private let logger: Logger
     private var numbers = EventNumbers()
     /// The stored generation of which this coordinator certainly has all records. A leader that is cut off from the store may
@@ -52,8 +53,10 @@ actor EventSequencer {
     ///   - follower: this coordinator's state as a follower of the previous leader.
     ///   - kept: the value in the store under ``EventNumbers/key``.
     init(
-        events: EventLog, follower: EventFollower, store: any ClusterStore, kept: StoredValue?, logger: Logger
+        events: EventLog, follower: EventFollower, store: any ClusterStore, kept: StoredValue?,
+        mandate: Mandate = Mandate(), logger: Logger
     ) throws {
+        self.mandate = mandate
         self.events = events
         self.follower = follower
         self.kept = OwnValue(EventNumbers.key, in: store, kept: kept)
@@ -108,6 +111,7 @@ actor EventSequencer {
         _ = numbers.reserve(events: events.events.nextID, flows: events.flows.nextID)
         if await keep() {
             for await item in items {
+                await waitForLease()
                 // Leave remaining items to the next leader: confirming them here would lose them.
                 guard !Task.isCancelled else {
                     if case .follower(let tail) = item { tail.close() }
@@ -210,11 +214,21 @@ actor EventSequencer {
 
     // MARK: The store
 
+    /// Without a lease nothing is numbered, because the next leader may use the same numbers.
+    private func waitForLease() async {
+        guard !mandate.mayWrite else { return }
+        // They would look connected, whatever happens to them meanwhile.
+        for tail in tails { tail.close() }
+        await mandate.waitForLease()
+    }
+
     /// Writes the numbers to the store. Retries until that succeeds or this coordinator no longer leads.
     private func keep() async -> Bool {
         var saidWhy = false
         let bytes = numbers.wireBytes
         while !Task.isCancelled {
+            await waitForLease()
+            if Task.isCancelled { break }
             do throws(StoreFault) {
                 try await kept.write(bytes)
                 wholeGeneration = numbers.generation

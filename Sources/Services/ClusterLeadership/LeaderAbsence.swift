@@ -15,6 +15,8 @@ package struct LeaderAbsence: Sendable {
 
     let cause: Cause
     package let since: ContinuousClock.Instant
+    /// The name of the last leader, while it goes on detecting and notifying.
+    package let monitoredBy: String?
 
     /// The cause, for programs.
     package var reason: String {

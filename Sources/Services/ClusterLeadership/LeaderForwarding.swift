@@ -42,7 +42,12 @@ package struct LeaderForwarding: Sendable {
             && Self.factWords.contains { target.contains($0) }
         let isLeaderPreferred = query.contains("aggmode=dedup") || joinsFacts || usesMatch || listsAggregates
         guard isLeaderRequired || isLeaderPreferred, await node?.leader == nil else { return nil }
-        guard let client = await node?.leaderClient else {
+        var client = await node?.leaderClient
+        if client == nil, Self.isMonitoring(route, method: request.method) {
+            if await node?.monitoringLeader != nil { return nil }
+            client = await node?.storelessStandby?.leader
+        }
+        guard let client else {
             guard isLeaderRequired else { return nil }
             // Monitoring of the cluster reports its leader, and having none is a valid result.
             return route.hasPrefix("/prometheus/cluster/") ? nil : leaderlessResponse(route, election.absence())
@@ -58,12 +63,22 @@ package struct LeaderForwarding: Sendable {
             guard let answer: ForwardedResponse = try await stream.receive(within: deadline) else {
                 throw PeerError(.closed, "no response")
             }
-            election.noteWorkingLeader()
+            if election.store.state == .available { election.noteWorkingLeader() }
             if request.method != "GET" { await node?.catchUp(with: answer.definitionsVersion) }
             return isDownload ? ForwardedDownload.response(beginningWith: answer, on: stream) : answer.response
         } catch {
             return isLeaderRequired ? leaderlessResponse(route, election.absence(forwardingError: "\(error)")) : nil
         }
+    }
+
+    /// Whether a request only reads the results of monitoring, which a leader has without its store.
+    static func isMonitoring(_ path: String, method: String) -> Bool {
+        let prefixes = [
+            "/incidents/", "/alerts/", "/fabric/", "/prometheus/fabric/", "/inventory/", "/topology/discovered/",
+            "/jobs/", "/job/", "/prometheus/jobs/", "/protection/attacks", "/protection/measures",
+            "/protection/mitigations", "/prometheus/protection/",
+        ]
+        return method == "GET" && prefixes.contains(where: path.hasPrefix)
     }
 
     /// A request that reads dated facts or names has one of these in its URL.

@@ -125,6 +125,7 @@ package actor Protector {
         guard hasPassed(1, since: lastHousekeeping, at: now) || now < lastHousekeeping else { return }
         lastHousekeeping = now
         await readLinks(at: instant)
+        guard !dependencies.definitions.leadsWithoutStore else { return }
         let set = dependencies.definitions.active
         let current = Set(detector.attacks.map(\.key.name))
         let baseline = baselinePersistence.synchronize(detector, stored: set.baseline, at: now)
@@ -254,7 +255,10 @@ package actor Protector {
                     for change in batch {
                         group.addTask {
                             do {
-                                try await definitions.apply(change)
+                                switch lane {
+                                case .mitigations: try await definitions.applyMitigation(change)
+                                case .state: try await definitions.apply(change)
+                                }
                                 return (change, nil)
                             } catch {
                                 return (change, "\(error)")

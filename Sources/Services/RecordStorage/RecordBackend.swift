@@ -84,6 +84,8 @@ package struct RecordBackend: Sendable {
                 return []
             }
         } write: { key, bytes in
+            // A leader without its store must not wait for the read to time out.
+            try await confirmLeadership()
             let revision = try await store.read(key)?.revision
             try await confirmLeadership()
             _ = try await store.write(key, bytes, expecting: revision)

@@ -54,6 +54,11 @@ def wait_leaderless(coordinator, reason):
     return wait_until(f"{coordinator.name} has no leader: {reason}", known, 30)
 
 
+def other_states(coordinator):
+    known = coordinator.ask("/cluster/json").json["cluster"]
+    return [one["state"] for one in known["coordinators"] if one["name"] != coordinator.name]
+
+
 def test_a_failed_standby():
     with hooks() as hook, clustered(workers=1, options=SMALL) as cluster:
         leader = cluster.front
@@ -126,11 +131,10 @@ def test_a_lost_store(directory):
         for node in cluster.coordinators:
             known = wait_leaderless(node, "store_unavailable")
             equal("each speaks for itself", (known["name"], known["store"]["state"]), (node.name, "unavailable"))
-            others = [one["state"] for one in known["coordinators"] if one["name"] != node.name]
-            equal("and does not know the other's state", others, ["unknown"])
+            wait_equal("and does not know the other's state", lambda node=node: other_states(node), ["unknown"])
             equal("it names the workers", [one["name"] for one in known["lastKnownWorkers"]], ["worker-1"])
             check("the metrics", "sflow_cluster_store_up 0" in metrics(node))
-            check("other errors have the cause", etcd.url in node.ask("/incidents/json").json["error"]["message"])
+            check("other errors have the cause", etcd.url in node.ask("/events/json").json["error"]["message"])
         wait_until(
             "the former leader finds more than an expired lease",
             lambda: "lease" not in wait_leaderless(cluster.front, "store_unavailable")["store"]["error"],

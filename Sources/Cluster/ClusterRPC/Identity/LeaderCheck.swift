@@ -5,6 +5,8 @@
 internal import Membership
 
 actor LeaderCheck {
+    private typealias Witness = (node: NodeIdentity, address: PeerAddress, hasLeader: Bool)
+
     private let coordinators: [PeerAddress]
     /// The cluster whose history this member takes to another one.
     private let adoptedID: ClusterID?
@@ -21,7 +23,7 @@ actor LeaderCheck {
     }
 
     /// Why the member must not join this leader now; nil if it may.
-    func objection(to leader: NodeIdentity) async -> String? {
+    func objection(to leader: NodeIdentity, at address: PeerAddress) async -> String? {
         if let adoptedID, leader.cluster.id == adoptedID {
             return "\(leader) leads the cluster that --cluster-adopt names; check --coordinator, or remove that option"
         }
@@ -29,6 +31,10 @@ actor LeaderCheck {
         if own.sharesLeader(with: leader.cluster) { return nil }
         let witnesses = await witnesses(for: own)
         let objectors = witnesses.filter { !$0.node.cluster.sharesLeader(with: leader.cluster) }
+        // One that has lost the store can still prove that this leader has it registered.
+        for objector in objectors where !objector.hasLeader && !own.tokens.isEmpty {
+            await OtherLeaderNotice.send(address, to: objector.address, peers: peers)
+        }
         // For a member without tokens, the leader is one of the witnesses, so agreement proves nothing.
         let isConfirmed = !own.tokens.isEmpty && objectors.count < witnesses.count
         guard !isConfirmed, let objector = objectors.first else { return nil }
@@ -43,12 +49,12 @@ actor LeaderCheck {
     func joined() { firstObjection = nil }
 
     /// The configured coordinators that belong to the member's cluster, as far as it can tell.
-    private func witnesses(for own: ClusterIdentity) async -> [(node: NodeIdentity, hasLeader: Bool)] {
-        await peers.probe(coordinators).compactMap { result in
+    private func witnesses(for own: ClusterIdentity) async -> [Witness] {
+        zip(coordinators, await peers.probe(coordinators)).compactMap { address, result -> Witness? in
             guard case .node(let node, let hasLeader) = result, node.role == .coordinator else { return nil }
             guard !node.cluster.tokens.isEmpty, !own.differs(from: node.cluster) else { return nil }
-            if !own.tokens.isEmpty { return own.sharesLeader(with: node.cluster) ? (node, hasLeader) : nil }
-            return own.id == nil || own.id == node.cluster.id ? (node, hasLeader) : nil
+            if !own.tokens.isEmpty { return own.sharesLeader(with: node.cluster) ? (node, address, hasLeader) : nil }
+            return own.id == nil || own.id == node.cluster.id ? (node, address, hasLeader) : nil
         }
     }
 }

@@ -60,6 +60,9 @@ package actor DocumentWriter {
         try await replace { () async throws(StoreFault) in try await writeChunks(of: parts, admit: admit) }
     }
 
+    /// Whether the store has the revision that this process has last read or written.
+    package func isCurrent() async throws(StoreFault) -> Bool { try await store.read(key)?.revision == base.revision }
+
     /// Returns when a write has shown that another process has written, or when the task is cancelled. This process
     /// must then stop writing and read the document again.
     package func waitForConflict() async { for await _ in conflicts {} }

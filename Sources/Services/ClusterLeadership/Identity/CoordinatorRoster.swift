@@ -27,6 +27,8 @@ final class CoordinatorRoster: Sendable {
 
     var record: ClusterRecord { state.withLock { $0.record } }
 
+    var others: [ClusterRecord.Coordinator] { record.coordinators.filter { $0.incarnation != ownIncarnation } }
+
     func adopt(_ record: ClusterRecord) {
         state.withLock { state in
             let lastSeen = record.coordinators.map { ($0.incarnation, state.lastSeen[$0.incarnation] ?? .now) }
@@ -60,6 +62,11 @@ final class CoordinatorRoster: Sendable {
             state.streamCounts[incarnation] = remaining > 0 ? remaining : nil
             if state.record.contains(incarnation) { state.lastSeen[incarnation] = .now }
         }
+    }
+
+    /// A standby that has lost the store together with its leader has not failed.
+    func noteSeen(_ incarnation: UInt64) {
+        state.withLock { if $0.record.contains(incarnation) { $0.lastSeen[incarnation] = .now } }
     }
 
     var statuses: [CoordinatorStatus] {

@@ -103,7 +103,7 @@ package final class IngestNode: MemberDuties {
             let error = adoptForwarding(document)
             state.withLock { ($0.definitionsVersion, $0.error) = (version, error.map { "invalid forwarding definitions: \($0)" }) }
         case .tenantPorts(let message): if let ports = try? message.decode([TenantPort].self) { collectors.set(ports) }
-        case .taken, .heard, .settled, .released, .refused, .deviceNames, .identity, .outbound, .dataPath: break
+        case .taken, .heard, .acting, .settled, .released, .refused, .deviceNames, .identity, .outbound, .dataPath: break
         }
     }
 

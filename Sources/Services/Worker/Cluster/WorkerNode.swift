@@ -142,7 +142,7 @@ extension WorkerNode: MemberDuties {
             for bytes in running?.startReporting(order.reportedShards) ?? [] { state.withLock { $0.link }?.report(bytes) }
         case .outbound(let isAllowed): parts.outbound.set(isOpen: isAllowed)
         case .released: state.withLock { $0.isReleased = true }
-        case .taken, .heard, .refused, .tenantPorts, .identity: break
+        case .taken, .heard, .acting, .refused, .tenantPorts, .identity: break
         }
     }
 

@@ -56,6 +56,8 @@ final class PublicServer: Sendable {
         // Scripts query as soon as they load, which needs a shard map. They can send anything, so a copy runs none.
         let scriptLeader = LeaderStatus {
             guard node.outbound.isOpen else { return nil }
+            // Without the store, their routes could conflict with those of another leader.
+            guard node.cluster?.mandate.isActing != true else { return nil }
             if let cluster = node.cluster, cluster.map == nil { return nil }
             return await control.supervisor.leader.term()
         }

@@ -197,7 +197,7 @@ export const leaderlessVerdicts = (cluster) => [
     leaderlessHeadline(cluster),
     element('p', {}, leaderlessCause(cluster), cluster.noLeader.advice),
     cluster.noLeader.error && element('p', {}, 'Error: ', sentence(cluster.noLeader.error)),
-    element('p', {}, leaderlessEffects, ' Running workers continue to receive sFlow and to serve queries.'),
+    element('p', {}, leaderlessEffects(cluster), ' Running workers continue to receive sFlow and to serve queries.'),
   ),
   ...refusals(cluster),
 ];

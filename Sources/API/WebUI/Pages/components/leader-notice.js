@@ -7,11 +7,15 @@ import { pageURL } from '../data/urls.js';
 import { element, render, sentence } from './elements.js';
 import { currentPage } from './navigation.js';
 
-/** @typedef {{name: string, noLeader: {message: string, advice: string, sinceMs: number}}} LeaderlessCluster */
+/** @typedef {{name: string, noLeader: {message: string, advice: string, sinceMs: number, monitoredBy?: string}}} LeaderlessCluster */
 
 export const leaderNotice = element('div', { id: 'no-leader', class: 'notice bad', role: 'status', hidden: true });
 
-export const leaderlessEffects = 'Without a leader, Weir sends no alerts, detects no attacks and accepts no changes.';
+/** @param {LeaderlessCluster} cluster */
+export const leaderlessEffects = ({ noLeader: { monitoredBy } }) =>
+  monitoredBy
+    ? `${monitoredBy} still sends alerts and detects attacks, but no changes are accepted here.`
+    : 'Without a leader, Weir sends no alerts, detects no attacks and accepts no changes.';
 
 /** @param {LeaderlessCluster} cluster */
 export const leaderlessHeadline = ({ name, noLeader }) =>
@@ -37,7 +41,7 @@ export function showLeaderAbsence(cluster) {
     element('strong', {}, sentence(leaderlessHeadline(cluster))),
     ' ',
     leaderlessCause(cluster),
-    `${leaderlessEffects} `,
+    `${leaderlessEffects(cluster)} `,
     element('a', { href: pageURL('cluster') }, 'Details'),
   );
 }

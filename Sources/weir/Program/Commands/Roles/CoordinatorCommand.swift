@@ -59,12 +59,14 @@ struct CoordinatorCommand {
         view.election.use(try storeAddress(settings))
         let late = LateNode()
         let speaker = bgpSpeaker(settings, logger)
-        let keptDefinitions = ClusterDefinitions(store: store, logger: logger)
+        let keptDefinitions = ClusterDefinitions(store: store, mandate: view.mandate, logger: logger)
         let outbound: OutboundGate = OutboundGate(isOpen: nil)
         var targets = DefinitionService.Targets(
             setExports: { exports.set($0) }, setRouting: { await speaker?.follow($0) }, spread: { await late.node?.spread($0) })
         targets.maySend = { outbound.isOpen }
         targets.mitigationRefusal = { view.mitigationRefusal }
+        targets.leadsWithoutStore = { view.mandate.isActing }
+        targets.provisionalRefusal = { view.provisionalRefusal }
         let definitions = DefinitionService(
             targets: targets, store: keptDefinitions, files: addressFiles(settings),
             reservedMetricNames: Set(Catalogue.standard.names), catalogue: standardCatalogue(settings),
@@ -78,8 +80,8 @@ struct CoordinatorCommand {
                 hosts: { view.hosts }, historyHosts: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
                 ingest: { view.snapshot?.received ?? IngestCounters(allowLists: AllowLists(isListening: false)).snapshot },
                 forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] },
-                records: .cluster(store) { await supervisor.leader.isLeader },
-                priorityRecords: .cluster(store.usingHalfOfReserve) { await supervisor.leader.isLeader }, cluster: view,
+                records: .cluster(store) { await late.node?.isLeading ?? false },
+                priorityRecords: .cluster(store.usingHalfOfReserve) { await late.node?.isLeading ?? false }, cluster: view,
                 speaker: speaker, logEvents: { await late.node?.log($0) }, publishTenantPorts: { await late.node?.publish($0) },
                 publishDeviceNames: { await late.node?.publish($0, isComplete: $1) }, outbound: outbound, store: store,
                 followerLosses: { await late.node?.followerLosses ?? 0 }),

@@ -1,0 +1,124 @@
+// A leader whose lease has ended with the store: it goes on monitoring until it is elected again, another one is, or
+// its workers have left. STORE.md describes the rules.
+
+internal import ActiveDefinitions
+internal import Clocks
+internal import ClusterRPC
+internal import ClusterStore
+internal import Definitions
+internal import Logging
+internal import Membership
+internal import Transport
+internal import Wire
+
+extension CoordinatorNode {
+    private static let checkInterval = Duration.milliseconds(500)
+
+    /// Changes whenever this coordinator becomes the leader; nil while it neither leads nor acts as the leader.
+    /// Waits while that is being checked, because jobs discard their state when a term ends.
+    package var leaderTerm: Int? {
+        get async {
+            while termLeader != nil, !mandate.mayMonitor, !Task.isCancelled {
+                try? await Task.sleep(for: Mandate.pollInterval)
+            }
+            return monitoringLeader == nil ? nil : termCount
+        }
+    }
+
+    /// The leader object, if this coordinator leads or acts as the leader.
+    var monitoringLeader: ClusterLeader? { mandate.mayMonitor ? termLeader : nil }
+
+    func beginActing(as leader: ClusterLeader) {
+        mandate.beginActing()
+        view.election.noteMonitoring(by: view.name)
+        acting?.cancel()
+        acting = Task {
+            await withTaskGroup(of: Void.self) { group in
+                group.addTask { await self.checkMandate(of: leader) }
+                group.addTask { await self.revertUnconfirmedMitigations() }
+                group.addTask { await self.view.election.findCause(in: self.store, reading: ClusterLeader.mapKey) }
+            }
+        }
+    }
+
+    /// Continues the term of an acting leader that was elected again, so that its services store what they have found.
+    /// - Returns: false if it needs a new term, because the store is not as it has left it.
+    func resume(_ leader: ClusterLeader) async -> Bool {
+        acting.take()?.cancel()
+        do {
+            // Every new leader writes the event numbers.
+            guard await leader.isFollowed, try await leader.sequencer.kept.isCurrent(),
+                try await leader.keptMap.isCurrent(), try await keptDefinitions.isCurrent()
+            else { return false }
+            mandate.endActing()
+            try await definitions.storeMitigations()
+        } catch {
+            logger.warning("Failed to resume the leader term", metadata: ["error": "\(error)"])
+            return false
+        }
+        view.election.noteMonitoring(by: nil)
+        view.election.noteWorkingLeader()
+        logger.notice("Elected leader again; storing the results of the outage")
+        return true
+    }
+
+    /// Called when a member has found a leader of another term.
+    func noteOtherLeader(at address: PeerAddress?) async {
+        if acting != nil { stopActing(because: "a member has found another leader") }
+        if let address { await storelessStandby?.noteLeader(at: address) }
+    }
+
+    private func checkMandate(of leader: ClusterLeader) async {
+        while !Task.isCancelled {
+            let start = ContinuousClock.now
+            let others = roster.others.compactMap { PeerAddress($0.candidate.address) }
+            let successor = await peers.findSuccessor(of: peers.identity.cluster, among: others)
+            let isFollowed = await leader.isFollowed
+            guard !Task.isCancelled else { return }
+            if let successor { return stopActing(because: "\(successor) has another leader") }
+            guard isFollowed else { return stopActing(because: "fewer than half of the workers follow it") }
+            mandate.confirm(at: start)
+            try? await Task.sleep(for: Self.checkInterval)
+        }
+    }
+
+    private func revertUnconfirmedMitigations() async {
+        await JobClock.machine.every(Self.checkInterval) {
+            if view.provisionalRefusal != nil { await definitions.revertMitigations() }
+        }
+    }
+
+    private func stopActing(because reason: String) {
+        logger.warning("Stopped acting as the leader", metadata: ["reason": "\(reason)"])
+        acting.take()?.cancel()
+        endCampaign(pausing: false)
+    }
+
+    // MARK: Standbys without the store
+
+    /// Sends updates until the standby disconnects, or the term of `leader` ends.
+    func serveStandby(on stream: MessageStream, as leader: ClusterLeader) async throws {
+        let standby = try stream.peer.incarnation
+        var sent: (epoch: UInt64?, mitigations: MitigationSet?) = (nil, nil)
+        stream.accept()
+        while termLeader === leader, !Task.isCancelled {
+            let version = definitions.active.version
+            let mitigations = await definitions.mitigations
+            let map = view.map
+            let update = StandbyUpdate(
+                map: map?.epoch == sent.epoch ? nil : map,
+                mitigations: mitigations.set == sent.mitigations ? [] : mitigations.set.document,
+                isProvisional: mandate.isActing || mitigations.areProvisional)
+            sent = (map?.epoch, mitigations.set)
+            if !update.isProvisional { mandate.releasePromise(of: standby) }
+            let requested = ContinuousClock.now
+            try await stream.send(update, compress: true)
+            guard let promises = try await stream.receive(Bool.self) else { return }
+            if promises {
+                mandate.notePromise(of: standby, requestedAt: requested)
+                roster.noteSeen(standby)
+            }
+            await definitions.changes.wait(atMost: StandbyUpdate.interval) { definitions.active.version != version }
+        }
+    }
+}

@@ -1,0 +1,149 @@
+"""Coordinators that lose the store or the workers: monitoring continues, and the lead goes where it is of use."""
+
+import json
+import shutil
+import subprocess
+import time
+
+import pytest
+from alerts.support import Switch, hooks, incidents, pages, put, threshold, wait_page
+from protection.support import ALLOW_LIST, BGP, policy
+from weirtest import check, equal, figure, wait_equal, wait_until, weir
+from weirtest.clusters import Etcd, clustered
+from weirtest.floods import Flood, border
+from weirtest.partitions import partitionable
+
+pytestmark = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
+
+SMALL = ["--shards", 16]
+
+
+def roles(cluster):
+    """The leader and its standby, once that has the shard map."""
+    for node in cluster.coordinators:
+        wait_equal(f"{node.name} is ready", lambda node=node: node.probe("/readyz"), 200, 30)
+    leader = wait_until("one leads", lambda: next((node for node in cluster.coordinators if node.leads), None), 30)
+    return leader, next(node for node in cluster.coordinators if node is not leader)
+
+
+def monitored_by(node):
+    return node.ask("/cluster/json").json.get("cluster", {}).get("noLeader", {}).get("monitoredBy")
+
+
+def lose_store(etcd, leader, standby):
+    etcd.kill()
+    for node in leader, standby:
+        wait_equal(f"{node.name} has no store", lambda node=node: monitored_by(node), leader.name, 30)
+
+
+def workers_up(node):
+    members = node.ask("/cluster/json").json.get("members", [])
+    return sorted(one["name"] for one in members if (one["role"], one["state"]) == ("worker", "up"))
+
+
+def is_complete(node):
+    return node.ask("/agents/json", headers={"Weir-Require": "complete"}).status == 200
+
+
+def test_alerts_without_the_store(directory):
+    with (
+        hooks() as hook,
+        Etcd(directory) as etcd,
+        clustered(workers=1, coordinators=2, options=SMALL, store=etcd.store) as cluster,
+    ):
+        ingest = cluster.add_ingest("ingest-1", "--sflow-address", "127.0.0.1", "--sflow-port", "0")
+        put(cluster.front, "/notification/noc/json", url=hook.url("noc"))
+        threshold(cluster.front, "noc")
+        with Switch(int(ingest.ready["sflow"])) as switch:
+            wait_until("the switch reports", lambda: cluster.front.json("/agents/json"), 30)
+            leader, standby = roles(cluster)
+            lose_store(etcd, leader, standby)
+            switch.fast = {1}
+            page = wait_page(hook, "firing", "fast")
+            for node in leader, standby:
+                check(f"{node.name} lists the incident", incidents(node, id=page["id"]))
+                equal("and accepts no change", node.ask("/flow/f/json", "PUT", body="{value:'bytes'}").status, 503)
+
+            etcd.start()
+            wait_until("the same coordinator leads again", lambda: leader.leads, 30)
+            wait_equal("the event is published", lambda: len(leader.json("/events/json?thresholdID=fast")), 1, 30)
+            leader.terminate()
+            wait_until("its successor has the incident", lambda: incidents(standby, id=page["id"]), 30)
+            equal("which was sent once", pages(hook), [("firing", "fast")])
+
+
+def targets(rules):
+    return sorted(name.rpartition("_")[2] for name in rules)
+
+
+def wait_targets(what, nodes, expected):
+    for node in nodes:
+        wait_equal(f"{node.name} {what}", lambda node=node: targets(node.json("/bgp/flow/json")), expected, 40)
+
+
+def test_mitigations_without_the_store(directory):
+    options = [*SMALL, *BGP, "--http-hostname", "127.0.0.1"]
+    with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, options=options, store=etcd.store) as cluster:
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0", *ALLOW_LIST)
+        put(cluster.front, "/protection/json", **policy(hold=60))
+        with border(int(ingest.ready["sflow"]), Flood("tcp", "192.0.2.0/24", 50_000)) as edge:
+            wait_until("the router reports", lambda: cluster.front.json("/agents/json"), 30)
+            leader, standby = roles(cluster)
+            lose_store(etcd, leader, standby)
+            edge.flows.append(Flood("ntp", "192.0.2.7", 500_000))
+            wait_targets("mitigates without the store", [leader, standby], ["192.0.2.7"])
+
+            etcd.start()
+            export = [weir(), "coordinator", "--store", etcd.store, "--export-definitions"]
+            wait_until(
+                "the mitigation is stored afterwards",
+                lambda: b"ntp_192.0.2.7" in subprocess.run(export, capture_output=True, check=False).stdout,
+                30,
+            )
+            wait_until("the standby follows", lambda: standby.ask("/cluster/json").status == 200, 30)
+
+            lose_store(etcd, leader, standby)
+            edge.flows.append(Flood("ntp", "192.0.2.8", 500_000))
+            wait_targets("mitigates another attack", [leader, standby], ["192.0.2.7", "192.0.2.8"])
+            standby.kill()
+            wait_targets("returns to the stored rules, since the other may lead", [leader], ["192.0.2.7"])
+            wait_until(
+                "and says why",
+                lambda: f"{standby.name} may have been elected" in json.dumps(leader.json("/protection/attacks/json")),
+            )
+
+
+def test_workers_leave_an_acting_leader_for_an_elected_one():
+    with partitionable(workers=2, coordinators=2, replicas=2, options=SMALL) as cluster:
+        leader, standby = roles(cluster)
+        cluster.cut(leader.name, "etcd")
+        cluster.cut(leader.name, standby.name)
+        wait_equal("the workers join the elected leader", lambda: workers_up(standby), ["worker-1", "worker-2"], 40)
+        wait_equal("the other one has stopped monitoring", lambda: leader.ask("/incidents/json").status, 503)
+        equal("no shard is lost", standby.status()["lostShards"], 0)
+
+
+def test_a_leader_that_no_worker_reaches():
+    with partitionable(workers=2, coordinators=2, replicas=2, options=SMALL) as cluster:
+        leader, standby = roles(cluster)
+        start = time.monotonic()
+        for worker in cluster.workers:
+            cluster.cut(leader.name, worker.name)
+        wait_until("the standby takes over", lambda: standby.leads, 40)
+        figure("from the cut to another leader, s", f"{time.monotonic() - start:.1f}")
+        wait_equal("the workers join it", lambda: workers_up(standby), ["worker-1", "worker-2"], 30)
+        equal("no shard is lost", standby.status()["lostShards"], 0)
+
+
+def test_the_leader_restarts_while_the_standby_has_no_store():
+    with partitionable(workers=2, coordinators=2, replicas=2, options=SMALL) as cluster:
+        leader, standby = roles(cluster)
+        cluster.cut(standby.name, "etcd")
+        wait_equal("the standby has no store", lambda: standby.ask("/cluster/json").status, 503, 30)
+        leader.terminate()
+        start = time.monotonic()
+        leader = cluster.restart(leader.name)
+        wait_until("the leader has complete results", lambda: is_complete(leader), 40)
+        figure("from the restart to complete results, s", f"{time.monotonic() - start:.1f}")
+        wait_equal("the workers have joined it", lambda: workers_up(leader), ["worker-1", "worker-2"], 30)
+        wait_until("the standby has complete results too", lambda: is_complete(standby), 30)
