@@ -8,7 +8,9 @@ internal import Transport
 extension CoordinatorNode {
     func noteJoinRequest(of member: NodeIdentity) async {
         let own = peers.identity.cluster
-        if own.sharesLeader(with: member.cluster), own.isSucceeded(by: member.cluster) { await noteOtherLeader(at: nil) }
+        if own.sharesLeader(with: member.cluster), own.isSucceeded(by: member.cluster) {
+            await noteOtherLeader(at: nil)
+        }
         guard member.role == .worker else { return }
         isolation.noteWorker()
         guard let leaderClient, confirmedLeader != nil else { return }
