@@ -7,7 +7,8 @@ import { pageURL } from '../data/urls.js';
 import { element, render, sentence } from './elements.js';
 import { currentPage } from './navigation.js';
 
-/** @typedef {{name: string, noLeader: {message: string, advice: string, sinceMs: number, monitoredBy?: string}}} LeaderlessCluster */
+/** @typedef {{message: string, advice: string, sinceMs: number, monitoredBy?: string}} LeaderAbsence */
+/** @typedef {{name: string, noLeader: LeaderAbsence}} LeaderlessCluster */
 
 export const leaderNotice = element('div', { id: 'no-leader', class: 'notice bad', role: 'status', hidden: true });
 
