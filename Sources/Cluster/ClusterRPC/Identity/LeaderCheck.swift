@@ -33,7 +33,7 @@ actor LeaderCheck {
         let objectors = witnesses.filter { !$0.node.cluster.sharesLeader(with: leader.cluster) }
         // One that has lost the store can still prove that this leader has it registered.
         for objector in objectors where !objector.hasLeader && !own.tokens.isEmpty {
-            await OtherLeaderNotice.send(address, to: objector.address, peers: peers)
+            Task { [peers] in await OtherLeaderNotice.send(address, to: objector.address, peers: peers) }
         }
         // For a member without tokens, the leader is one of the witnesses, so agreement proves nothing.
         let isConfirmed = !own.tokens.isEmpty && objectors.count < witnesses.count
