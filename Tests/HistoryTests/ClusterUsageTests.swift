@@ -1,5 +1,6 @@
 // The usage of a cluster equals that of one server, however its shards move.
 
+import AgentCoverage
 import Bytes
 import DatagramBuilding
 import Labels
@@ -104,7 +105,7 @@ extension PolledCluster {
         }
     }
 
-    /// The bills of the hours that release 0.6 has stored must not change.
+    /// The figures of the hours that release 0.6 has stored must not change.
     @Test(arguments: seeds(4)) func hoursWithoutPollsAreDividedByTime(seed: UInt64) async throws {
         let cluster = PolledCluster(seed: seed, replicas: 2, workersWithoutPolls: 4)
         let query = UsageQuery(agents: .all, interval: origin..<cluster.now)
@@ -115,10 +116,10 @@ extension PolledCluster {
         #expect(try await cluster.rows(query, of: cluster.workers).map(\.figures) == before.map(\.figures))
     }
 
-    @Test func anHourThatCannotBeMergedHasAWarning() async throws {
+    @Test(arguments: [1, 4]) func anHourThatCannotBeMergedHasAWarning(workersWithoutPolls: Int) async throws {
         var warnedCount = 0
         for seed: UInt64 in 0..<4 {
-            let cluster = PolledCluster(seed: seed, replicas: 1, workersWithoutPolls: 1)
+            let cluster = PolledCluster(seed: seed, replicas: 1, workersWithoutPolls: workersWithoutPolls)
             let query = UsageQuery(agents: .all, interval: origin..<origin + 2 * PortHour.length)
             let expected: [UsageRow] = try await cluster.rows(query, of: [cluster.server])
             for row in try await cluster.rows(query, of: cluster.workers) {
@@ -129,6 +130,21 @@ extension PolledCluster {
             }
         }
         #expect(warnedCount > 0)
+    }
+
+    @Test func aNewAddressInASplitHourHasAWarning() async throws {
+        let cluster = PolledCluster(seed: 1, replicas: 1)
+        let (current, change) = (IPAddress(v4: 100), origin + PortHour.length / 2)
+        let former = FormerAddress(address: PolledCluster.agents[0], since: 0, until: change)
+        let coordinator: HistoryCoordinator = RecordedHistory.coordinator(cluster.workers, now: cluster.now)
+        coordinator.identities = { IdentityHistory([current: SwitchPast(addresses: [former], arrived: change)]) }
+        func warnedAgents(inHourAt time: Int64) async throws -> Set<IPAddress?> {
+            let usage = try await coordinator.usage(UsageQuery(agents: .all, interval: PortHour.interval(at: time)))
+            return Set(usage.rows.filter { $0.details.warnings.contains(.approximateHour) }.map(\.agent))
+        }
+
+        #expect(try await warnedAgents(inHourAt: change) == [current])
+        #expect(try await warnedAgents(inHourAt: change + PortHour.length).isEmpty)
     }
 
     @Test func retainedPollsAreAnHourWithoutData() {

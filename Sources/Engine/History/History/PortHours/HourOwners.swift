@@ -7,14 +7,14 @@
 //
 // The same applies where a replica lacks datagrams, and others are read for a part of the hour.
 //
-// Releases up to 0.6 have retained no polls. Their hours remain divided by time, so their bills do not change.
+// Releases up to 0.6 have retained no polls. Their hours remain divided by time, so their figures do not change.
 
 struct HourOwners {
     /// By host: the times at which it is read.
     private(set) var times: [Intervals]
     /// The hours in which each poll counts entirely, although it began before its host had the shard.
     private(set) var undividedHours = Intervals()
-    /// The hours that remain divided by time although some host has its polls, because another has none.
+    /// The hours that remain divided by time, because a host lacks their single polls.
     private(set) var approximateHours = Intervals()
     private var splitHours = Intervals()
     private let surveys: Surveys
@@ -39,6 +39,21 @@ struct HourOwners {
         }
         // The last polls of an hour arrive in the next one, so that is decided first.
         for hour in PortHour.hours(overlapping: hours).reversed() { assign(hour) }
+        let divided = Intervals(union: PortHour.hours(overlapping: dividedSlots))
+        approximateHours.formUnion(divided.subtracting(undividedHours))
+    }
+
+    /// The times that are read from one host, in slots of which another host has only the rest. Such a slot ranks by
+    /// the rate of its larger part, or not at all.
+    private var dividedSlots: Intervals {
+        let readers: [Int] = times.indices.filter { !times[$0].isEmpty }
+        guard readers.count > 1 else { return Intervals() }
+        let held = Intervals(union: times.flatMap(\.ranges))
+        return readers.reduce(into: Intervals()) { divided, host in
+            let slots = Intervals(union: times[host].ranges.map { PortHour.slots(overlapping: $0).interval })
+            let recorded = Intervals(union: candidates.filter { $0.host == host }.map(\.recorded.interval))
+            divided.formUnion(slots.subtracting(recorded).intersection(held))
+        }
     }
 
     private mutating func assign(_ hour: Range<Int64>) {

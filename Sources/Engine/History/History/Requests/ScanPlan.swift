@@ -159,7 +159,20 @@ package struct ScanPlan: Sendable {
     }
 
     package func hasApproximateHour(of agents: Set<IPAddress>, in times: Range<Int64>) -> Bool {
-        overlaps(approximateHours, of: agents, times)
+        if overlaps(approximateHours, of: agents, times) { return true }
+        return identities.uses.contains { use in
+            let isSelected: Bool = agents.contains(use.currentAddress) || agents.contains(use.address)
+            return isSelected && changesInSplitHour(use, within: times)
+        }
+    }
+
+    /// Each host matches its own polls with the times of an address, so the parts of such an hour may not fit together.
+    private func changesInSplitHour(_ use: AddressUse, within times: Range<Int64>) -> Bool {
+        let shard: Int = Selection.shard(of: use.address, count: shardCount)
+        return [use.interval.lowerBound, use.left].contains { change in
+            let isSplit: Bool = splitHours.values.contains { $0[shard]?.contains(change) == true }
+            return isSplit && PortHour.interval(at: change).overlaps(times)
+        }
     }
 
     package func lacksDatagrams(of agents: Set<IPAddress>, in times: Range<Int64>) -> Bool {
