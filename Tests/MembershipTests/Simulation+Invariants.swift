@@ -28,10 +28,8 @@ extension Simulation {
         if next.epoch <= max(stored?.epoch ?? 0, leader.map.epoch) { violation = "map \(next.epoch) is not the newest" }
         if let freeze = leader.freeze, now < freeze.end { violation = "a frozen leader makes map \(next.epoch)" }
         if leader.map.workers.isEmpty { evidence.firstMaps.append(next) }
-        if next.epoch <= evidence.followedEpoch, now - leaderStart >= configuration.takeoverGrace {
-            evidence.hasLostNewestMap = true
-        }
-        let counted: [Int] = workers.filter { !evidence.givenUp.contains(nodes[$0].incarnation) }
+        if leader.map.epoch < evidence.followedEpoch, !mayStillLearnOfNewestMap { evidence.hasLostNewestMap = true }
+        let counted: [Int] = workers.filter(isDiscoverable)
         for (shard, owners) in next.owners.enumerated() {
             let places = owners.places.compactMap(\.self)
             if owners.primary == nil || Set(places).count < places.count {
@@ -45,6 +43,19 @@ extension Simulation {
             next.workers.map(\.incarnation))
     }
 
+    /// Whether the leader can know that a worker's copies count: it has heard that worker, or it hears an ingest node.
+    private func isDiscoverable(_ worker: Int) -> Bool {
+        guard !evidence.givenUp.contains(nodes[worker].incarnation) else { return false }
+        return leader.members[nodes[worker].name] != nil || ingests.contains(where: isHeard)
+    }
+
+    /// Whether only new processes have joined a new leader so far, and a running member can still correct its map.
+    private var mayStillLearnOfNewestMap: Bool {
+        guard !losesMessages, now - leaderStart < configuration.takeoverGrace else { return false }
+        guard leader.members.values.allSatisfy({ $0.join.epoch == 0 }) else { return false }
+        return nodes.contains { $0.isRunning && $0.epoch >= evidence.followedEpoch }
+    }
+
     mutating func checkAdoption(of map: ShardMap, by index: Int) {
         guard !evidence.hasLostNewestMap else { return }
         if nodes[index].role == .worker { return checkRestartsAreCounted(in: map, by: index) }
@@ -55,6 +66,7 @@ extension Simulation {
             violation =
                 "map \(restart.epoch) restarts shard \(restart.shard) although \(nodes[restart.holder].name) has it"
         }
+        evidence.needlessRestarts.removeAll { $0.epoch <= map.epoch }
     }
 
     /// A worker that becomes an owner without the complete state learns that from the map, and so do queries.

@@ -46,11 +46,12 @@ private struct ClusterText {
         add("shards_lost", "Shards that lost their state because all their replicas failed.", map.owners.count { $0.lostIn > 0 })
         add("shards_overridden", "Shards moved from their hash placement to balance the load.", map.overrides.count)
         add("shards_moving", "Shards being transferred to another worker.", map.owners.count { $0.incoming != nil })
-        add("shards_unreplicated", "Shards without a complete replica.", view.unreplicatedShardCount)
+        add("shards_unreplicated", "Shards without a complete replica on another machine, if the cluster has several.", view.unreplicatedShardCount)
     }
 
     mutating func add(_ status: ClusterSnapshot) {
         add("frozen", "1 while the shard map is frozen because too many workers failed at once.", status.isFrozen ? 1 : 0)
+        add("shards_colocated", "Shards whose primary and replica are on one machine.", status.colocation.shardCount)
         add("shards_short", "Shards with a replica that missed datagrams because of load shedding.", status.shortShards)
         add("copies_mended_total", "Replicas rebuilt because they had missed datagrams.", status.copiesMended, "counter")
         add("definitions_version", "Version of the active definitions.", Int64(clamping: status.definitionsVersion))

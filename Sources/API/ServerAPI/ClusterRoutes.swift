@@ -31,8 +31,9 @@ package enum ClusterRoutes {
                 processed. `faultyLinks` lead from a running ingest node to a worker or the leader, and are `cut` or `slow`. Results \
                 may lack the datagrams of `missingIngestNodes`. `coordinators` are `up`, `gone`, or `unknown` until the leader knows. \
                 `store` is the cluster store as the leader sees it, and `refusedNodes` are the nodes of other clusters or protocols that \
-                it has refused. `unreplicatedShards` lack their replica. Without a leader the status is 503, and the member `cluster` \
-                beside `error` has what this coordinator knows, with the cause in `noLeader`.
+                it has refused. `unreplicatedShards` lack their replica. `colocatedShards` have it on the `machine` of their \
+                primary, and count as unreplicated too, unless all nodes run on that machine. Without a leader the status is 503, and \
+                the member `cluster` beside `error` has what this coordinator knows, with the cause in `noLeader`.
                 """,
             answer: .json(schema: ClusterStatus.schema)
         ) { _ in

@@ -16,6 +16,7 @@ extension ClusterStatus {
         missingShards = view.missingShardCount
         warmingShards = view.hosts.warmingCount
         unreplicatedShards = view.unreplicatedShardCount
+        colocatedShards = snapshot?.colocation.shardCount ?? 0
         lostShards = map?.owners.count { $0.lostIn > 0 } ?? 0
         lossEpoch = map?.owners.map(\.lostIn).max() ?? 0
         isFrozen = snapshot?.isFrozen ?? false
@@ -53,6 +54,7 @@ extension ClusterStatus {
 extension ClusterStatus.Member {
     fileprivate init(_ member: ClusterSnapshot.Member, in map: ShardMap?) {
         self.init(name: member.join.name, role: member.join.role.name, address: member.address, version: member.join.version)
+        (machine, zone) = (member.join.location.machine, member.join.location.zone)
         aheadMilliseconds = member.aheadMilliseconds
         state = member.state.rawValue
         lastSeenMilliseconds = Int(clamping: member.silenceMilliseconds)

@@ -27,6 +27,8 @@ package struct ClusterStatus: Sendable {
         /// Empty when the member has no cluster port.
         package var address = ""
         package var version: String
+        /// nil in a single process, and for a zone that is not set.
+        package var machine: String?, zone: String?
         /// How far the time of its datagrams is ahead of the leader's; nil when they agree.
         package var aheadMilliseconds: Int?
         /// `up`, `late`, `draining` or `gone`.
@@ -68,8 +70,10 @@ package struct ClusterStatus: Sendable {
     /// Number of shards that no answer includes: they have no owner, or their owner is gone.
     package var missingShards = 0
     package var warmingShards = 0
-    /// Number of shards that should have a replica, but have no complete one.
+    /// See `ClusterView.unreplicatedShardCount`.
     package var unreplicatedShards = 0
+    /// Number of shards whose primary and replica are on one machine.
+    package var colocatedShards = 0
     /// Number of shards that have ever lost their state.
     package var lostShards = 0
     /// Epoch of the newest map by which shards lost their state; 0 when none did.
@@ -102,6 +106,7 @@ package struct ClusterStatus: Sendable {
             json.member("missingShards", missingShards)
             json.member("warmingShards", warmingShards)
             json.member("unreplicatedShards", unreplicatedShards)
+            json.member("colocatedShards", colocatedShards)
             json.member("lostShards", lostShards)
             json.member("lossEpoch", lossEpoch)
             json.member("shortShards", shortShards)
@@ -131,7 +136,7 @@ package struct ClusterStatus: Sendable {
         "shards":{"type":"integer"},"replicas":{"type":"integer"},"missingShards":{"type":"integer"},\
         "warmingShards":{"type":"integer"},"lostShards":{"type":"integer"},"lossEpoch":{"type":"integer"},"shortShards":{"type":"integer"},"copiesMended":{"type":"integer"},"frozen":{"type":"boolean"},\
         "awaitedWorkers":{"type":"array","items":{"type":"string"}},"awaitedSeconds":{"type":"integer"},"definitionsVersion":{"type":"integer"},\
-        "unreplicatedShards":{"type":"integer"},\(ClusterOverview.schemaProperties),\
+        "unreplicatedShards":{"type":"integer"},"colocatedShards":{"type":"integer"},\(ClusterOverview.schemaProperties),\
         "members":{"type":"array","items":{"type":"object","required":["name","role","state"]}},\
         "handovers":{"type":"array","items":{"type":"object","required":["from","to","shards"]}},\
         "faultyLinks":{"type":"array","items":{"type":"object","required":["from","to","state"]}},\
@@ -147,6 +152,8 @@ extension ClusterStatus.Member {
             json.member("role", role)
             json.member("address", address)
             json.member("version", version)
+            if let machine { json.member("machine", machine) }
+            if let zone { json.member("zone", zone) }
             if let aheadMilliseconds { json.member("aheadMs", aheadMilliseconds) }
             json.member("state", state)
             json.member("lastSeenMs", lastSeenMilliseconds)

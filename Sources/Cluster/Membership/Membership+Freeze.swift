@@ -87,8 +87,10 @@ extension Membership {
     /// Whether a worker still acknowledges datagrams, or ingest nodes are running and none of them can report that.
     private func mayBeFed(_ worker: ShardMap.Worker, _ now: Int64) -> Bool {
         let reporting: [Member] = alive(.ingest, now: now).filter { $0.heartbeat.epoch > 0 }
-        guard !reporting.isEmpty else { return !ingestNodesAtWorkers(now: now).isEmpty }
-        return reporting.contains { $0.heartbeat.workerLinks[worker.incarnation] == .current }
+        guard reporting.isEmpty else {
+            return reporting.contains { $0.heartbeat.workerLinks[worker.incarnation] == .current }
+        }
+        return members[worker.name]?.hasIsolatedIngestNode == true || !ingestNodesAtWorkers(now: now).isEmpty
     }
 
     /// Whether the ingest nodes have had time to notice it if a silent worker is dead.
@@ -99,8 +101,9 @@ extension Membership {
     /// Whether a member that was gone at the same time as this worker has just returned: the cause was probably the
     /// network.
     private func mayBeReturning(_ worker: ShardMap.Worker, _ now: Int64) -> Bool {
-        guard let lastReturn, let member = members[worker.name], member.worker == worker else { return false }
-        return lastReturn - member.lastSeen >= configuration.silenceMaximum / 2
+        guard let lastReturn else { return false }
+        let lastSeen: Int64 = members[worker.name]?.lastSeen ?? start + configuration.takeoverGrace
+        return lastReturn - lastSeen >= configuration.silenceMaximum / 2
             && now - lastReturn < configuration.takeoverGrace
     }
 }

@@ -6,6 +6,8 @@ extension Membership {
         package let shardCount: Int
         /// The number that counts as lost redundancy: none in a cluster that runs entirely on one machine.
         package let exposedShardCount: Int
+        /// Whether the machines of all workers are known.
+        package let isComplete: Bool
     }
 
     package var colocation: Colocation {
@@ -14,7 +16,8 @@ extension Membership {
             guard let primary = owners.primary, let replica = owners.replica else { return false }
             return !machines[primary].isEmpty && machines[primary] == machines[replica]
         }
-        return Colocation(shardCount: count, exposedShardCount: spansMachines ? count : 0)
+        return Colocation(
+            shardCount: count, exposedShardCount: spansMachines ? count : 0, isComplete: !machines.contains(""))
     }
 
     func location(of worker: ShardMap.Worker) -> Location {

@@ -48,6 +48,8 @@ package struct Membership: Sendable {
         package internal(set) var heartbeat = Heartbeat()
         /// Reported by workers.
         var ingestNodes: ConnectedIngestNodes
+        /// Whether one of them was gone for the leader at the worker's last heartbeat.
+        var hasIsolatedIngestNode = false
 
         var worker: ShardMap.Worker { ShardMap.Worker(name: join.name, incarnation: join.incarnation, address: address) }
     }
@@ -149,6 +151,8 @@ package struct Membership: Sendable {
         if !isAlive(member, now) { lastReturn = now }
         members[name]?.lastSeen = now
         members[name]?.heartbeat = heartbeat
+        let isIsolated: [Bool] = member.ingestNodes.values.map { members[$0].map { !isAlive($0, now) } ?? true }
+        members[name]?.hasIsolatedIngestNode = isIsolated.contains(true)
         if members[name]?.join.role == .ingest { lastIngestHeartbeat = heartbeat.isDraining ? nil : now }
         balance.note(heartbeat.shardLoads)
         return true

@@ -52,10 +52,8 @@ extension FabricReport {
         let location = symptom.condition.location
         let agent = location.agent.flatMap { IPAddress($0) }
         let object: Check.Object
-        if kind == .collectorDown, symptom.condition.isOfClusterLinks {
-            object = .clusterLinks
-        } else if kind == .collectorDown {
-            object = symptom.condition.isOfCoordinators ? .coordinators : .collector
+        if kind == .collectorDown {
+            object = symptom.condition.component?.checkedObject ?? .collector
         } else if kind.isOfJob, let job = location.node {
             object = .job(job, troubledSince: symptom.condition.since ?? 0)
         } else if let agent {
@@ -100,13 +98,38 @@ extension FabricReport {
     }
 }
 
-/// For conditions of the kind `collector_down`. A label marks lost coordinators and faulty links, and a magnitude is a
-/// number of workers.
-extension AlertCondition {
-    fileprivate static let componentLabel = "component", coordinatorComponent = "coordinator", linkComponent = "link"
+/// The part of a cluster that has lost its redundancy, in conditions of the kind `collector_down`.
+private enum Component: String {
+    case coordinator, link, placement
 
-    var isOfCoordinators: Bool { labels[AlertCondition.componentLabel] == AlertCondition.coordinatorComponent }
-    var isOfClusterLinks: Bool { labels[AlertCondition.componentLabel] == AlertCondition.linkComponent }
+    static let label = "component"
+
+    init?(_ problem: FabricProblem) {
+        if problem.isOfCoordinators {
+            self = .coordinator
+        } else if problem.isOfClusterLinks {
+            self = .link
+        } else if problem.isOfPlacement {
+            self = .placement
+        } else {
+            return nil
+        }
+    }
+
+    var checkedObject: Check.Object {
+        switch self {
+        case .coordinator: .coordinators
+        case .link: .clusterLinks
+        case .placement: .placement
+        }
+    }
+}
+
+/// For conditions of the kind `collector_down`, whose magnitude is a number of workers.
+extension AlertCondition {
+    fileprivate var component: Component? { labels[Component.label].flatMap(Component.init(rawValue:)) }
+
+    var isOfCoordinators: Bool { component == .coordinator }
     var isOfLostNodes: Bool { isOfCoordinators || magnitude != nil }
 }
 
@@ -121,13 +144,9 @@ extension FabricProblem {
         labels["gpuJob"] = kind.isOfJob ? location.node : nil
         // Other workers receive the datagrams of a lost one.
         if case .expectedWorkers = magnitude { labels[Incident.dataLabel] = "complete" }
-        if isOfCoordinators {
+        if let component = Component(self) {
             labels[Incident.dataLabel] = "complete"
-            labels[AlertCondition.componentLabel] = AlertCondition.coordinatorComponent
-        }
-        if isOfClusterLinks {
-            labels[Incident.dataLabel] = "complete"
-            labels[AlertCondition.componentLabel] = AlertCondition.linkComponent
+            labels[Component.label] = component.rawValue
         }
         labels["direction"] = ["in", "out"].first { self.id.hasSuffix(":\($0)") }
         let severity: AlertSeverity =

@@ -128,7 +128,17 @@ package struct ServerJudgement: Sendable {
             findings.append(
                 .fault("No ingest node has joined, so no sFlow can be received.", advice: "Start `weir ingest --coordinator …`."))
         }
-        return now.dataPath.findings() + findings + now.coordinators.findings() + drops
+        return now.dataPath.findings() + findings + now.coordinators.findings() + colocation + drops
+    }
+
+    private var colocation: [Finding] {
+        guard now.colocatedShards > 0 else { return [] }
+        let advice = "Run workers on two or more machines. Where machines share a kernel, give each node its --node-machine."
+        guard now.areColocatedShardsExposed else {
+            return [.hint("The cluster runs on a single machine, so its replicas protect only against process failures.", advice: advice)]
+        }
+        let shards = counted(now.colocatedShards, "shard")
+        return [.fault("Redundancy is lost for \(shards) with both replicas on one machine.", advice: advice)]
     }
 
     private var drops: [Finding] {

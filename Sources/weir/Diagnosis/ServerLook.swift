@@ -70,6 +70,9 @@ package struct ServerLook: Sendable {
     package var role = ""
     package var leader = ""
     package var shards = 0.0, missingShards = 0.0, warmingShards = 0.0
+    var colocatedShards = 0.0
+    /// Whether the cluster counts them as unreplicated, which it does unless it runs on a single machine.
+    var areColocatedShardsExposed = false
     package var isFrozen = false
     package var members: [Member] = []
     var coordinators = CoordinatorJudgement(nil)
@@ -113,6 +116,9 @@ package struct ServerLook: Sendable {
         shards = cluster.number("shards")
         missingShards = cluster.number("missingShards")
         warmingShards = cluster.number("warmingShards")
+        colocatedShards = cluster.number("colocatedShards")
+        let withoutReplica: Int = (cluster["shardMap"]?.list ?? []).count { ($0.list ?? []).count < 2 }
+        areColocatedShardsExposed = cluster.number("unreplicatedShards") > Double(withoutReplica)
         isFrozen = cluster["frozen"] == .bool(true)
         members = (cluster["members"]?.list ?? []).map { member in
             Member(

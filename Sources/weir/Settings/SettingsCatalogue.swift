@@ -357,6 +357,12 @@ package final class SettingKeys: Sendable {
     package let name = SettingKey<String?>(
         "name", .optional(.nodeName), default: nil, for: [.coordinator, .worker, .ingest],
         help: "Name of this node in the cluster; defaults to the host name and the cluster port, or a digest of a worker's directory")
+    package let nodeMachine = SettingKey<String?>(
+        "node.machine", .optional(.nodeName), default: nil, for: [.coordinator, .worker, .ingest],
+        help: "Machine on which this node runs; a shard's replicas are placed on different ones. Defaults to the kernel's boot ID")
+    package let nodeZone = SettingKey<String?>(
+        "node.zone", .optional(.nodeName), default: nil, for: [.worker],
+        help: "Availability zone or rack of this worker; a shard's replicas are placed in different ones")
     package let store = SettingKey<String?>(
         "store", .optional(.text), default: nil, for: [.coordinator, .restore], isSecret: { !$0.hasPrefix("file:") && hasCredentials($0) },
         help: "Store for the shard map, definitions and leader election: file:DIR, etcd:http://HOST:2379[,…] or kubernetes. "
@@ -373,7 +379,8 @@ package final class SettingKeys: Sendable {
     /// Unit: seconds.
     package let freezeMax = SettingKey<Double>(
         "freeze.max", .seconds(1...86_400), default: 30, for: [.coordinator],
-        help: "How long failover is delayed when more than a third of the workers fail at once, as in a network partition")
+        help: "How long failover is delayed when more than a third of the workers fail at once, as in a network partition; "
+            + "up to ten times as long while they still receive datagrams")
     /// Unit: seconds.
     package let shutdownDelay = SettingKey<Double>(
         "shutdown.delay", .seconds(0...300), default: 0, for: [.coordinator, .ingest],

@@ -254,6 +254,9 @@ extension ControlPlane.Node {
                 }
         }
         status.ingestNodes = cluster.snapshot?.ingestNodeStatuses ?? []
+        status.colocatedShardCount = cluster.snapshot.flatMap {
+            $0.colocation.isComplete ? $0.colocation.exposedShardCount : nil
+        }
         status.faultyLinks = cluster.snapshot?.faultyLinks ?? []
         return status
     }

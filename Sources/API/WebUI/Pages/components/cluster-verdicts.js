@@ -117,6 +117,7 @@ function furtherProblems(cluster, problems) {
   /** @type {Record<string, boolean>} */
   const isExplained = {
     'collector_down:coordinators': inState(cluster.coordinators, 'gone').length > 0,
+    'collector_down:placement': cluster.colocatedShards > 0,
     'collector_down:workers': inState(cluster.members, 'gone').length > 0,
   };
   return problems.filter(({ id }) => !isExplained[id]).map(({ id, severity, summary }) =>
@@ -130,6 +131,22 @@ function furtherProblems(cluster, problems) {
   );
 }
 
+/** @param {any} cluster */
+function lostRedundancy({ unreplicatedShards, colocatedShards, shardMap }) {
+  if (colocatedShards > 0 && shardMap.every((/** @type {string[]} */ owners) => owners.length > 1)) {
+    return verdict(
+      'warn',
+      `${count(colocatedShards)} shards have both replicas on one machine.`,
+      'Its failure would lose their state. Replicas move as soon as a worker runs on another machine.',
+    );
+  }
+  return verdict(
+    'warn',
+    `${count(unreplicatedShards)} shards have no replica.`,
+    'Another worker failure would lose their state. Replicas are rebuilt as soon as two workers are up.',
+  );
+}
+
 /** States that usually end by themselves. @param {any} cluster @param {Problem[] | null} problems */
 function transitions(cluster, problems) {
   const unknown = inState(cluster.coordinators, 'unknown');
@@ -138,11 +155,7 @@ function transitions(cluster, problems) {
       `${count(cluster.warmingShards)} shards are warming up.`,
       'They started without state; rates are available after the second counter sample from each agent.',
     ),
-    cluster.unreplicatedShards > 0 && verdict(
-      'warn',
-      `${count(cluster.unreplicatedShards)} shards have no replica.`,
-      'Another worker failure would lose their state. Replicas are rebuilt as soon as two workers are up.',
-    ),
+    cluster.unreplicatedShards > 0 && lostRedundancy(cluster),
     unknown.length > 0 &&
     verdict(
       '',
@@ -164,6 +177,8 @@ function healthy(cluster) {
     coordinatorCount === 1 && 'It has a single coordinator; start a second one for high availability. ',
     cluster.replicas === 1 && 'Shards have no replicas; with --replicas 2, a worker failure loses no state.',
     cluster.replicas > 1 && workerCount === 1 && 'It has a single worker; start a second one for replicas.',
+    cluster.colocatedShards > 0 &&
+      'It runs on a single machine, so its replicas protect only against process failures.',
   );
 }
 

@@ -13,6 +13,8 @@ package struct Check: Sendable {
         case coordinators
         /// The links between Weir's own nodes.
         case clusterLinks
+        /// The machines of the shards' replicas.
+        case placement
         case device(IPAddress, ifIndex: UInt32?)
         /// - Parameter troubledSince: distinguishes the job from earlier ones with its ID.
         case job(String, troubledSince: Int64)
@@ -39,6 +41,7 @@ extension FabricReport {
         case .collector: checkCollector(check)
         case .coordinators: coordinators.result
         case .clusterLinks: clusterLinks.check(at: time)
+        case .placement: placement.check(at: time)
         case .job(let id, let start): jobs.check(check, job: id, start: start)
         case .device(let agent, let ifIndex): result(of: check, at: agent, ifIndex)
         }

@@ -23,6 +23,8 @@ package struct CollectorStatus: Sendable {
     /// nil in a single server.
     package var ingestNodes: [IngestNode]?
     package var faultyLinks: [FaultyLink] = []
+    /// Shards that lack redundancy because their replicas share a machine; nil while a worker's machine is unknown.
+    package var colocatedShardCount: Int?
     /// Whether each worker is running, by name. Those that leave in an orderly way are not listed.
     package var workers: [String: Bool] = [:]
     /// By name, including the leader. Those that stop in an orderly way are not listed.

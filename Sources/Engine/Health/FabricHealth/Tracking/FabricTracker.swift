@@ -29,6 +29,7 @@ package struct FabricReport: Sendable {
     fileprivate(set) var workers = LostWorkers()
     fileprivate(set) var coordinators = LostCoordinators()
     fileprivate(set) var clusterLinks = FaultyLinks()
+    fileprivate(set) var placement = ColocatedReplicas()
     fileprivate(set) var sampling = SamplingProblems()
     fileprivate(set) var coverage = CoverageProblems()
     fileprivate(set) var jobs = JobFindings()
@@ -130,6 +131,7 @@ package struct FabricTracker: Sendable {
         report.workers.update(status.workers, at: now)
         report.coordinators.update(status.coordinators, at: now)
         report.clusterLinks.update(status, at: now)
+        report.placement.update(status.colocatedShardCount, at: now)
         report.liveness.findSilentSwitches(
             isolated: report.liveness.partialOutageSince == nil ? [] : isolatedSwitches, at: now)
         retireSilentServers(at: now)
@@ -154,6 +156,7 @@ package struct FabricTracker: Sendable {
         let attributed = report.overloads.traced(faults + uncounted, in: report).map(links.attributed)
         let redundancy = [
             report.workers.check(at: now), report.coordinators.result, report.clusterLinks.check(at: now),
+            report.placement.check(at: now),
         ]
         let own = ([collector.check(report.liveness, at: now)] + redundancy).compactMap(\.problem)
         let silent = Impact(report).withCommonCauses(silent: silentSwitches(links))

@@ -175,6 +175,7 @@ struct CoordinatorCommand {
             terms: terms, define: define,
             demoTopology: { try Definition.topology(of: [FabricSimulator(FabricConfiguration())]) })
         configuration.layout = ClusterLayout(shardCount: settings.shards > 0 ? settings.shards : nil, replicas: settings.replicas)
+        configuration.membership.machine = nodeLocation(settings).machine
         configuration.version = Weir.version
         configuration.outbound = outbound
         configuration.adoptedID = adoptedClusterID(settings)

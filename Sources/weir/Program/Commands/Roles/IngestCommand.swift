@@ -46,6 +46,7 @@ struct IngestCommand {
         let name = nodeName(settings, port: port)
         peers.identity.setName(name)
         var join = Join(role: .ingest, name: name, incarnation: incarnation, port: port, epoch: 0, version: Weir.version)
+        join.location = nodeLocation(settings)
         join.isDemo = settings.demo != .no
         let link = MemberLink(
             MemberLink.Configuration(coordinators: settings.coordinator.map { PeerAddress(host: $0.host, port: $0.port) }, join: join),

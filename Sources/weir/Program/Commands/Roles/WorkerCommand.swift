@@ -49,9 +49,10 @@ struct WorkerCommand {
         let cluster = try ClusterPort(settings, role: "worker", streams: node, peers: peers, logger: logger) { node.checkReadiness() }
         let port = try await cluster.start()
 
-        let join = Join(
+        var join = Join(
             role: .worker, name: workerName(settings, port: port), incarnation: incarnation, port: port, epoch: 0,
             version: Weir.version)
+        join.location = nodeLocation(settings)
         peers.identity.setName(join.name)
         var linkConfiguration = MemberLink.Configuration(
             coordinators: settings.coordinator.map { PeerAddress(host: $0.host, port: $0.port) }, join: join)
