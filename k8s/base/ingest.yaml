@@ -59,6 +59,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: WEIR_NODE_MACHINE
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
             - { name: WEIR_CLUSTER_SECRET_FILE, value: /etc/weir/cluster/secret }
             # A terminating pod receives datagrams until its readiness probe has failed and kube-proxy has moved its flows.
             - { name: WEIR_SHUTDOWN_DELAY, value: "15" }

@@ -58,6 +58,11 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: WEIR_NODE_MACHINE
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            # Kubernetes copies this label from the node since 1.35. Without it, the worker has no zone.
+            - name: WEIR_NODE_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             - { name: WEIR_CLUSTER_SECRET_FILE, value: /etc/weir/cluster/secret }
             - { name: WEIR_DATA_DIR, value: /data }
             # It must be below the size of the volume.

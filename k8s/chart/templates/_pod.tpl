@@ -207,6 +207,14 @@ template:
           - name: POD_NAME
             valueFrom: { fieldRef: { fieldPath: metadata.name } }
           {{- end }}
+          {{- if not (or $isServer (hasKey $settings "node.machine")) }}
+          - name: WEIR_NODE_MACHINE
+            valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+          {{- end }}
+          {{- if and (eq .role "worker") (not (hasKey $settings "node.zone")) }}
+          - name: WEIR_NODE_ZONE
+            valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+          {{- end }}
           {{- if eq .role "coordinator" }}
           - name: POD_IP
             valueFrom: { fieldRef: { fieldPath: status.podIP } }

@@ -43,6 +43,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: WEIR_NODE_MACHINE
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
             - { name: WEIR_CLUSTER_SECRET_FILE, value: /etc/weir/cluster/secret }
           resources:
             requests: { cpu: 250m, memory: 128Mi }
