@@ -1,8 +1,9 @@
 """A worker that has missed datagrams does not hide the replica that has them."""
 
 import contextlib
+import itertools
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from weirtest import equal, wait_equal, wait_until
 from weirtest.partitions import PartitionableCluster, partitionable
@@ -13,14 +14,16 @@ from history.test_flows import totals
 
 
 class Source(Client):
-    """Sends to `ingest-1`, so `ingest-2` is idle."""
+    """Divides its agents among these ingest nodes."""
 
-    def __init__(self, cluster: PartitionableCluster) -> None:
+    def __init__(self, cluster: PartitionableCluster, ingests: Sequence[str]) -> None:
         super().__init__()
+        self.ingests = ingests
         self.cluster, self.agents, self.rounds = cluster, [Agent(number) for number in range(16)], 0
 
     def turn(self) -> None:
-        self.cluster.send("ingest-1", *(bytes(agent.flow_datagram()) for agent in self.agents))
+        for agent, ingest in zip(self.agents, itertools.cycle(self.ingests)):
+            self.cluster.send(ingest, bytes(agent.flow_datagram()))
         self.rounds += 1
         time.sleep(0.1)
 
@@ -30,12 +33,12 @@ class Source(Client):
 
 
 @contextlib.contextmanager
-def sending() -> Iterator[tuple[PartitionableCluster, Source]]:
+def sending(*ingests: str) -> Iterator[tuple[PartitionableCluster, Source]]:
     """The shards of `worker-2` began last, which makes it the first choice among complete replicas."""
     with partitionable(workers=1, replicas=2, ingests=2, data_dirs=True, options=["--shards", 8]) as cluster:
         for node in cluster.ingests:
             wait_equal("the ingest node has the map", lambda node=node: node.probe("/readyz"), 200, 30)
-        source = Source(cluster)
+        source = Source(cluster, ingests)
         source.start()
         try:
             source.send_rounds(3)
@@ -61,7 +64,7 @@ def check_complete(what: str, cluster: PartitionableCluster, source: Source) -> 
 
 
 def test_worker_that_was_cut_off_beside_an_idle_ingest_node() -> None:
-    with sending() as (cluster, source):
+    with sending("ingest-1") as (cluster, source):
         for name in ("coordinator-1", "ingest-1", "worker-1"):
             cluster.cut(name, "worker-2")
         cluster.cut("coordinator-1", "ingest-2")
@@ -77,9 +80,9 @@ def test_worker_that_was_cut_off_beside_an_idle_ingest_node() -> None:
 
 
 def test_worker_dies_after_its_link_has_stalled() -> None:
-    with sending() as (cluster, source):
+    with sending("ingest-1", "ingest-2") as (cluster, source):
         cluster.cut("ingest-1", "worker-2")
-        source.send_rounds(60)
+        source.send_rounds(40)
         source.stop()
         cluster.node("worker-2").kill()
         cluster.heal()

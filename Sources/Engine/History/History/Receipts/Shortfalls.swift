@@ -58,6 +58,7 @@ struct Shortfalls {
     private init(_ surveys: Surveys) {
         var sources: [UInt64: (traffic: Intervals, rate: Double)] = [:]
         var active = Intervals()
+        let hasSilences: Bool = surveys.contains { !$0.survey.silences.isEmpty }
         for (_, survey) in surveys {
             for (source, receipt) in survey.receipts.bySource {
                 var known = sources[source] ?? (Intervals(), 0)
@@ -65,7 +66,7 @@ struct Shortfalls {
                 known.rate = max(known.rate, receipt.datagrams)
                 sources[source] = known
             }
-            for run in survey.runs { active.formUnion(run.active) }
+            for run in survey.runs where hasSilences { active.formUnion(run.active) }
         }
         // Sums of rates must not depend on the order of a dictionary.
         let ordered = sources.ordered { $0.key < $1.key }

@@ -68,8 +68,10 @@ package struct SurveyRequest: HistoryRequest {
         survey.runs = runs.map {
             RecordedRun(installation: $0.installation, times: $0.times, active: $0.active.clamped(to: interval))
         }
-        survey.receipts = context.store.receipts.clamped(
-            to: interval.withHandoverMargin, ambiguous: snapshot.timeline.repeatedTimes)
+        // The time before the interval shows whether a delivery has been outstanding for long.
+        let wanted: Range<Int64> = interval.withHandoverMargin
+        let around: Range<Int64> = max(0, wanted.lowerBound - 10 * second)..<wanted.upperBound
+        survey.receipts = context.store.receipts.clamped(to: around, ambiguous: snapshot.timeline.repeatedTimes)
         let withoutReceipts: Range<Int64> = interval.clamped(to: 0..<survey.receipts.unknownUntil)
         if !withoutReceipts.isEmpty {
             survey.silences = Intervals(union: runs.flatMap(\.silences.ranges)).clamped(to: withoutReceipts)
