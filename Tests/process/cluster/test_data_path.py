@@ -40,7 +40,8 @@ def wait_for_datagrams(cluster, name, network):
         return f"10.0.{network}.1" in cluster.front.json("/agents/json")
 
     wait_until(f"{name} forwards datagrams", arrive, 30)
-    wait_until("and has reported its map", lambda: member(cluster.front, name)["epoch"] > 0, 30)
+    first = wait_until("it has sent a heartbeat", lambda: member(cluster.front, name).get("watermarkMs"), 30)
+    wait_until("and further ones", lambda: member(cluster.front, name)["watermarkMs"] > first + 2_000, 30)
 
 
 def test_a_worker_loses_the_ingest_node():
