@@ -17,6 +17,8 @@ extension DefinitionService {
         try await inTurn { service in
             // The store may have returned while this waited for its turn.
             guard service.leadsWithoutStore else { return try await service.make([change])[0].get() }
+            // The detector has decided on this before the stop.
+            guard service.pendingStop == nil else { return }
             if let refusal = service.targets.provisionalRefusal() { throw StoreError(.system, refusal) }
             try await service.activateProvisionally([change])
         }
@@ -42,7 +44,7 @@ extension DefinitionService {
             guard service.storedMitigations != nil else { return }
             service.unreplicated.formUnion(MitigationSet.kinds)
             try await service.replicate()
-            service.storedMitigations = nil
+            (service.storedMitigations, service.pendingStop) = (nil, nil)
         }
     }
 

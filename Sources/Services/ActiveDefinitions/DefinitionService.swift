@@ -50,6 +50,8 @@ package actor DefinitionService {
     var isReplicating = false
     /// The mitigations in the cluster store, while the active ones are provisional.
     var storedMitigations: MitigationSet?
+    /// The leader's version of the definitions with an emergency stop, while the cluster store lacks that.
+    package internal(set) var pendingStop: UInt64?
     /// Whether the definitions come from another node.
     private(set) var isFollower = false
     private var received = ReceivedDefinitions()
@@ -187,8 +189,9 @@ package actor DefinitionService {
         var set = current
         if let store {
             if let loaded = try await store.loadKept(reservedMetricNames: reservedMetricNames) {
-                set = loaded.set
+                set = try withPendingStop(loaded.set) ?? loaded.set
                 loaded.messages.forEach(report)
+                if set.version != loaded.set.version { try await keep(set, kinds: DefinitionKind.allCases) }
             } else if set != .empty {
                 report("The store has lost the definitions; restoring them from the active set")
                 try await keep(set, kinds: DefinitionKind.allCases)
@@ -223,12 +226,15 @@ package actor DefinitionService {
         DefinitionStore.messages(suspect: absent.map(\.description), in: "the definitions").forEach(report)
         isFollower = false
         received = ReceivedDefinitions()
-        (unreplicated, storedMitigations) = ([], nil)
+        (unreplicated, storedMitigations, pendingStop) = ([], nil, nil)
         await putInForce(set, programs, kinds: DefinitionKind.allCases, isStart: true)
     }
 
     private func takeOver(_ text: [UInt8]) async throws {
-        let set = try received.read(text, reservedMetricNames: reservedMetricNames)
+        let stored = try received.read(text, reservedMetricNames: reservedMetricNames)
+        let stopped = try withPendingStop(stored)
+        if stopped == nil { pendingStop = nil }
+        let set = stopped ?? stored
         await followFiles()
         let programs = try programs.changed(from: current, to: set)
         isFollower = true

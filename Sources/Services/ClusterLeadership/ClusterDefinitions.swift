@@ -201,6 +201,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
     func maintain(publish: @Sendable (StoreStatus) -> Void) async {
         term?.enforcesReserve = true
         while term != nil {
+            await mandate.waitForLease()
+            guard !Task.isCancelled else { return }
             await updateEncryption()
             await store.maintenance.run()
             var status = await store.maintenance.status

@@ -53,7 +53,11 @@ package struct ClusterStreams: StreamAcceptor {
         if stream.path == ClusterPath.events {
             return await node.roster.withFollower(try stream.peer.incarnation) { await leader.sequencer.serve(stream) }
         }
-        guard stream.path == ClusterPath.forward else { return try await leader.serve(stream) }
+        guard stream.path == ClusterPath.forward else {
+            let member = try stream.peer
+            defer { Task { await node.noteDeparture(of: member) } }
+            return try await leader.serve(stream)
+        }
         guard let forwarded: ForwardedRequest = try await stream.receive() else { return }
         guard node.mandate.mayWrite || LeaderForwarding.isMonitoring(forwarded.request.path, method: forwarded.request.method) else {
             throw referral(to: nil, on: stream)

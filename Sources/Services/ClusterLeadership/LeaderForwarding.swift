@@ -71,8 +71,9 @@ package struct LeaderForwarding: Sendable {
         }
     }
 
-    /// Whether a request only reads the results of monitoring, which a leader has without its store.
+    /// Whether a leader serves a request without its store: the results of monitoring, and the emergency stop.
     static func isMonitoring(_ path: String, method: String) -> Bool {
+        if method == "DELETE" { return ["/protection/mitigations/json", "/protection/measures/json"].contains(path) }
         let prefixes = [
             "/incidents/", "/alerts/", "/fabric/", "/prometheus/fabric/", "/inventory/", "/topology/discovered/",
             "/jobs/", "/job/", "/prometheus/jobs/", "/protection/attacks", "/protection/measures",

@@ -81,6 +81,15 @@ def wait_targets(what, nodes, expected):
         wait_equal(f"{node.name} {what}", lambda node=node: targets(node.json("/bgp/flow/json")), expected, 40)
 
 
+def stored_definitions(etcd):
+    export = [weir(), "coordinator", "--store", etcd.store, "--export-definitions"]
+    return subprocess.run(export, capture_output=True, check=False).stdout
+
+
+def emergency_stop(node):
+    return node.ask("/protection/mitigations/json", "DELETE", timeout=30)
+
+
 def test_mitigations_without_the_store(directory):
     options = [*SMALL, *BGP, "--http-hostname", "127.0.0.1"]
     with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, options=options, store=etcd.store) as cluster:
@@ -94,12 +103,7 @@ def test_mitigations_without_the_store(directory):
             wait_targets("mitigates without the store", [leader, standby], ["192.0.2.7"])
 
             etcd.start()
-            export = [weir(), "coordinator", "--store", etcd.store, "--export-definitions"]
-            wait_until(
-                "the mitigation is stored afterwards",
-                lambda: b"ntp_192.0.2.7" in subprocess.run(export, capture_output=True, check=False).stdout,
-                30,
-            )
+            wait_until("the mitigation is stored afterwards", lambda: b"ntp_192.0.2.7" in stored_definitions(etcd), 30)
             wait_until("the standby follows", lambda: standby.ask("/cluster/json").status == 200, 30)
 
             lose_store(etcd, leader, standby)
@@ -111,6 +115,40 @@ def test_mitigations_without_the_store(directory):
                 "and says why",
                 lambda: f"{standby.name} may have been elected" in json.dumps(leader.json("/protection/attacks/json")),
             )
+            response = emergency_stop(leader)
+            equal("an emergency stop cannot be confirmed", response.status, 503)
+            check("because of the standby", f"{standby.name} may have been elected" in response.text, response.text)
+            wait_targets("has stopped nevertheless", [leader], [])
+
+
+@pytest.mark.parametrize("leader_fails", [False, True])
+def test_emergency_stop_without_the_store(directory, leader_fails):
+    options = [*SMALL, *BGP, "--http-hostname", "127.0.0.1"]
+    with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, options=options, store=etcd.store) as cluster:
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0", *ALLOW_LIST)
+        put(cluster.front, "/protection/json", **policy(hold=60))
+        with border(int(ingest.ready["sflow"]), Flood("ntp", "192.0.2.7", 500_000)):
+            leader, standby = roles(cluster)
+            wait_targets("mitigates", [leader, standby], ["192.0.2.7"])
+            lose_store(etcd, leader, standby)
+            wait_equal("the standby accepts the stop", lambda: emergency_stop(standby).status, 204, 30)
+            for node in leader, standby:
+                equal(f"{node.name} has withdrawn the rule", targets(node.json("/bgp/flow/json")), [])
+
+            if leader_fails:
+                leader.kill()
+            survivors = [standby] if leader_fails else [leader, standby]
+            etcd.start()
+            wait_until("the stop is stored", lambda: b'"watch"' in stored_definitions(etcd), 40)
+            check("without the rule", b"ntp_192.0.2.7" not in stored_definitions(etcd))
+            for node in survivors:
+                wait_equal(f"{node.name} has a leader", lambda node=node: node.ask("/cluster/json").status, 200, 30)
+                equal("the mode", node.json("/protection/json")["mode"], "watch")
+                equal("the rules", targets(node.json("/bgp/flow/json")), [])
+
+            settings = json.dumps(policy(hold=60))
+            wait_equal("a change", lambda: standby.ask("/protection/json", "PUT", body=settings).status, 204, 30)
+            wait_targets("resumes mitigation", survivors, ["192.0.2.7"])
 
 
 def test_workers_leave_an_acting_leader_for_an_elected_one():

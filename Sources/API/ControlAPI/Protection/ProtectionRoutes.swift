@@ -131,7 +131,10 @@ package enum ProtectionRoutes {
             state: { _ in service.active.audited(.protection, name: "") }
         ) { _ in
             do {
-                try await service.update { _ in .emergencyStop }
+                if let reason = try await service.stopMitigation() {
+                    throw HTTPProblem(
+                        503, "the leader has stopped mitigating, but \(reason): repeat the request there, if it runs")
+                }
             } catch let error as StoreError {
                 throw HTTPProblem(notKept: error)
             }

@@ -44,12 +44,13 @@ extension CoordinatorNode {
     /// Continues the term of an acting leader that was elected again, so that its services store what they have found.
     /// - Returns: false if it needs a new term, because the store is not as it has left it.
     func resume(_ leader: ClusterLeader) async -> Bool {
-        acting.take()?.cancel()
         do {
             // Every new leader writes the event numbers.
             guard await leader.isFollowed, try await leader.sequencer.kept.isCurrent(),
                 try await leader.keptMap.isCurrent(), try await keptDefinitions.isCurrent()
             else { return false }
+            // Only now: while those reads hang, the lease and the promises can end.
+            acting.take()?.cancel()
             mandate.endActing()
             try await definitions.storeMitigations()
         } catch {
@@ -84,7 +85,8 @@ extension CoordinatorNode {
 
     private func revertUnconfirmedMitigations() async {
         await JobClock.machine.every(Self.checkInterval) {
-            if view.provisionalRefusal != nil { await definitions.revertMitigations() }
+            // A term that resumes cancels this task before it drops the promises.
+            if view.provisionalRefusal != nil, !Task.isCancelled { await definitions.revertMitigations() }
         }
     }
 
@@ -102,16 +104,17 @@ extension CoordinatorNode {
         var sent: (epoch: UInt64?, mitigations: MitigationSet?) = (nil, nil)
         stream.accept()
         while termLeader === leader, !Task.isCancelled {
+            let requested = ContinuousClock.now
             let version = definitions.active.version
+            let pendingStop = await definitions.pendingStop
             let mitigations = await definitions.mitigations
             let map = view.map
             let update = StandbyUpdate(
                 map: map?.epoch == sent.epoch ? nil : map,
                 mitigations: mitigations.set == sent.mitigations ? [] : mitigations.set.document,
-                isProvisional: mandate.isActing || mitigations.areProvisional)
+                isProvisional: mandate.isActing || mitigations.areProvisional, pendingStop: pendingStop)
             sent = (map?.epoch, mitigations.set)
             if !update.isProvisional { mandate.releasePromise(of: standby) }
-            let requested = ContinuousClock.now
             try await stream.send(update, compress: true)
             guard let promises = try await stream.receive(Bool.self) else { return }
             if promises {

@@ -19,6 +19,9 @@ extension CoordinatorNode {
         Task { _ = try? await leaderClient.open(IsolationCheck.path) }
     }
 
+    /// The report of a worker's referral may have arrived after the worker, and must not count later.
+    func noteDeparture(of member: NodeIdentity) { if member.role == .worker { isolation.noteWorker() } }
+
     /// Called when a standby reports that it has referred a worker to this leader.
     func noteReferral(to leader: ClusterLeader) async {
         if await leader.hasWorkers { return isolation.noteWorker() }

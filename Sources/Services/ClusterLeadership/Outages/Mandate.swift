@@ -1,6 +1,7 @@
 // What a leader may do. With its lease it may do everything. When the lease has ended because the store is unavailable,
 // it is the *acting* leader: it goes on monitoring, and stores nothing.
 
+internal import ActiveDefinitions
 internal import Bytes
 internal import ClusterStore
 internal import Synchronization
@@ -21,7 +22,7 @@ package final class Mandate: Sendable {
     private static let confirmationTime = Duration.seconds(5)
     /// For how long a leader relies on a promise, counted from its request. The standby counts `abstentionTime` from
     /// the arrival of that request, so the promise ends first at the leader.
-    static let promiseTime = Duration.seconds(3), abstentionTime = Duration.seconds(5)
+    static let promiseTime = DefinitionService.promiseTime, abstentionTime = Duration.seconds(5)
     /// The end of a lease has no signal.
     static let pollInterval = Duration.milliseconds(100)
 

@@ -15,6 +15,8 @@ struct StandbyUpdate: Sendable {
     var mitigations: [UInt8] = []
     /// Whether the leader has mitigations that the store lacks, or may get some.
     var isProvisional = false
+    /// See `DefinitionService.pendingStop`.
+    var pendingStop: UInt64?
 }
 
 extension StandbyUpdate: WireCodable {
@@ -22,11 +24,13 @@ extension StandbyUpdate: WireCodable {
         writer.write(map)
         writer.write(bytes: mitigations)
         writer.write(isProvisional)
+        writer.write(pendingStop)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         map = try reader.value()
         mitigations = try reader.byteArray()
         isProvisional = try reader.value()
+        pendingStop = try reader.value()
     }
 }

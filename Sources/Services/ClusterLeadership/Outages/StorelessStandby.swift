@@ -101,11 +101,13 @@ actor StorelessStandby {
             if !update.mitigations.isEmpty { mitigations = try MitigationSet(document: update.mitigations) }
             guard let mitigations else { return }
             let promises = update.isProvisional && promisesEnd.map { .now < $0 } ?? true
-            if promises || !update.isProvisional {
+            let adoptsMitigations = promises || !update.isProvisional
+            if adoptsMitigations {
                 view.mandate.lease.abstain(for: promises ? Mandate.abstentionTime : .zero)
                 mitigationsEnd = .now + Mandate.promiseTime
-                try await definitions.adopt(mitigations, areProvisional: update.isProvisional)
             }
+            try await definitions.adopt(pendingStop: update.pendingStop)
+            if adoptsMitigations { try await definitions.adopt(mitigations, areProvisional: update.isProvisional) }
             try await stream.send(promises)
         }
     }
