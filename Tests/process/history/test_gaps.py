@@ -219,11 +219,9 @@ def test_workers_that_stopped_at_different_times(directory):
 
         result = query("flows/ALL/json?value=frames&aggMode=sum")
         (flow,) = result["flows"]
-        check(
-            "some shards are missing",
-            [0 < gap["missingShards"] < 16 for gap in result["gaps"]] == [True],
-            result["gaps"],
-        )
+        # Before the first directory ends, each also lacks the datagrams of the ingest process that filled the other.
+        gaps = [gap for gap in result["gaps"] if gap["to"] > START + 110_000]
+        check("some shards are missing", [0 < gap["missingShards"] < 16 for gap in gaps] == [True], result["gaps"])
         equal("a sum over agents is unknown then", flow["points"][:2] + flow["points"][3:], [12_000, 12_000, None])
         check("its rate is that of the complete time", abs(flow["rate"] / 12_000 - 1) < 0.02, flow)
         check("its total has all samples", flow["total"] > 12_000 * 90, flow)

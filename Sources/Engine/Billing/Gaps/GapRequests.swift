@@ -20,14 +20,14 @@ struct ResumptionsRequest: HistoryRequest {
     /// Datagrams from other ingest nodes may be this much older than the newest one.
     private static let lateness = 3 * second
 
-    func respond(_ context: ScanContext) -> Resumptions {
+    func respond(_ context: ScanContext) throws -> Resumptions {
         let settled = (context.store.seen?.upperBound ?? 0) - Self.lateness
         let snapshot = HistorySnapshot(context.store, inStoredTime: true)
         let start = snapshot.gapsFilledUntil
         guard start < settled else { return Resumptions() }
         var end = settled
         var found: [(arrival: Int64, resumption: Resumption)] = []
-        _ = snapshot.readCheckpoints(in: start..<settled, agents: nil, isCancelled: context.isCancelled) {
+        let unreadable = snapshot.readCheckpoints(in: start..<settled, agents: nil, isCancelled: context.isCancelled) {
             port, stored, checkpoint in
             guard checkpoint.gapRateMax > 0, stored < end else { return }
             let arrival = snapshot.clockTime(ofStored: stored)
@@ -45,6 +45,7 @@ struct ResumptionsRequest: HistoryRequest {
             end = min(end, found.map(\.arrival).sorted()[Self.countMax] + 1)
             found.removeAll { $0.arrival >= end }
         }
+        try context.postponeIfStalled(unreadable)
         return Resumptions(all: found.filter { $0.arrival < end }.map(\.resumption), searched: start..<end)
     }
 }
@@ -56,7 +57,7 @@ struct LastCountersRequest: HistoryRequest {
 
     static let number: UInt8 = 75
 
-    func respond(_ context: ScanContext) -> Scanned<[LastCounters?]> {
+    func respond(_ context: ScanContext) throws -> Scanned<[LastCounters?]> {
         let snapshot = HistorySnapshot(context.store)
         let indices = Dictionary(grouping: resumptions.indices) { resumptions[$0].port }
         var checkpoints: [CounterValue?] = resumptions.map { _ in nil }
@@ -71,6 +72,7 @@ struct LastCountersRequest: HistoryRequest {
             }
         }
         let values = addingPolls(to: checkpoints, indices, snapshot, context, &report)
+        try context.postponeIfStalled(report.unreadable)
         // Polls without a checkpoint, as those of release 0.4, must not be taken for a gap. Neither must evicted ones.
         report.unreadable.formUnion(snapshot.timesWithoutCounters)
         let found: [LastCounters?] = zip(values, resumptions).map { value, resumption in
@@ -114,6 +116,13 @@ struct StoreGapsRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Bool {
         context.store.addCounterGaps(gaps.mapValues(\.wireBytes), searched: searched)
+    }
+}
+
+extension ScanContext {
+    /// Scans omit what a stalled disk does not return. A time is searched only once, so its gaps would stay unbilled.
+    fileprivate func postponeIfStalled(_ unreadable: Intervals) throws {
+        if !unreadable.isEmpty, store.disk?.isSlow == true { throw HistoryError.busy }
     }
 }
 
