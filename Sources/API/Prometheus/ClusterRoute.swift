@@ -46,7 +46,9 @@ private struct ClusterText {
         add("shards_lost", "Shards that lost their state because all their replicas failed.", map.owners.count { $0.lostIn > 0 })
         add("shards_overridden", "Shards moved from their hash placement to balance the load.", map.overrides.count)
         add("shards_moving", "Shards being transferred to another worker.", map.owners.count { $0.incoming != nil })
-        add("shards_unreplicated", "Shards without a complete replica on another machine, if the cluster has several.", view.unreplicatedShardCount)
+        add(
+            "shards_unreplicated", "Shards without a complete replica on another machine, if the cluster has several.",
+            view.unreplicatedShardCount)
     }
 
     mutating func add(_ status: ClusterSnapshot) {

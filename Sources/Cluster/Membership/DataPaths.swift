@@ -1,4 +1,5 @@
-// The leader's record of the links on which ingest nodes fail to deliver their datagrams, although both ends are running.
+// The leader's record of the links on which ingest nodes fail to deliver their datagrams, although both ends are
+// running.
 
 package struct DataPaths: Sendable {
     /// The incarnations of a link's ends.
@@ -21,10 +22,11 @@ package struct DataPaths: Sendable {
         var since: Int64 = 0
     }
 
-    /// The two ends report at different moments, and a worker that was paused needs a moment to catch up. Unit: nanoseconds.
+    /// The two ends report at different moments, and a worker that was paused needs a moment to catch up. Unit:
+    /// nanoseconds.
     static let confirmationTime: Int64 = 3_000_000_000
-    /// A worker gets no shards back for this long after a fault, so that a flapping link does not move them back and forth.
-    /// Unit: nanoseconds.
+    /// A worker gets no shards back for this long after a fault, so that a flapping link does not move them back and
+    /// forth. Unit: nanoseconds.
     static let holdDownTime: Int64 = 10_000_000_000
 
     private(set) var faults: [Link: Fault] = [:]

@@ -1,6 +1,6 @@
-// The ingest nodes whose datagrams a worker must receive, and those that it lacks. The worker decides this itself, so that its
-// responses are marked on every coordinator, and also without a leader. Pure: times are those of a monotonic clock, in
-// nanoseconds.
+// The ingest nodes whose datagrams a worker must receive, and those that it lacks. The worker decides this itself, so
+// that its responses are marked on every coordinator, and also without a leader. Pure: times are those of a monotonic
+// clock, in nanoseconds.
 
 package struct IngestRoster: Sendable {
     private struct Node {

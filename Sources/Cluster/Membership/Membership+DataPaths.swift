@@ -1,4 +1,5 @@
-// Derives from the members' heartbeats which workers lack the datagrams of an ingest node, and what follows for their shards.
+// Derives from the members' heartbeats which workers lack the datagrams of an ingest node, and what follows for their
+// shards.
 
 internal import Bytes
 
@@ -59,7 +60,8 @@ extension Membership {
             var order = orders[worker.join.name] ?? DataPathOrder()
             for (ingest, name) in running {
                 let reported = reportedState(from: ingest, named: name, to: worker, now: now)
-                // A new worker gets nothing until the ingest node has its map, which matters only once it serves queries.
+                // A new worker gets nothing until the ingest node has its map, which matters only once it serves
+                // queries.
                 let isDue =
                     reported != nil || worker.heartbeat.ingestLinks[ingest] != nil
                     || primaries.contains(worker.join.name)
@@ -111,7 +113,8 @@ extension Membership {
         return unfit
     }
 
-    /// The shards that have an owner with a faulty link. No handover can finish meanwhile, so they must not give up a replica.
+    /// The shards that have an owner with a faulty link. No handover can finish meanwhile, so they must not give up a
+    /// replica.
     func shardsWithFaultyLinks(now: Int64) -> ShardSet {
         let faulty = feeds(now: now).map { $0.confirmedFaults > 0 }
         guard faulty.contains(true) else { return ShardSet() }

@@ -1,4 +1,5 @@
-// Recent reports of the shards for which this worker is the replica. Their primary sends the same ones, unless it dies or lags.
+// Recent reports of the shards for which this worker is the replica. Their primary sends the same ones, unless it dies
+// or lags.
 
 internal import Membership
 
@@ -13,9 +14,9 @@ struct ReplicaReports {
         var isFed = true
     }
 
-    /// A dead worker is noticed after three seconds, and a lagging one after six; then its replica sends the reports that it may
-    /// not have sent. If the leader dies as well, the next one starts some seconds later, and waits as long again for the workers
-    /// in the map.
+    /// A dead worker is noticed after three seconds, and a lagging one after six; then its replica sends the reports
+    /// that it may not have sent. If the leader dies as well, the next one starts some seconds later, and waits as long
+    /// again for the workers in the map.
     private static let retention = Duration.seconds(20)
     private static let countMax = 4_096
 
@@ -30,8 +31,9 @@ struct ReplicaReports {
         forgetOld()
     }
 
-    /// Removes and returns the reports that this worker has to send under a new map: those of shards that it takes over, and those
-    /// of workers that are gone. Such a worker's shard may have moved just before, with a state that no longer has them to report.
+    /// Removes and returns the reports that this worker has to send under a new map: those of shards that it takes
+    /// over, and those of workers that are gone. Such a worker's shard may have moved just before, with a state that no
+    /// longer has them to report.
     mutating func take(by map: ShardMap, _ change: OwnershipChange) -> [[UInt8]] {
         let workers = Set(map.workers.map(\.incarnation))
         let due = take { $0.isFed && change.primary.contains($0.shard) || !workers.contains($0.primary) }

@@ -1,5 +1,5 @@
-// Faulty links between Weir's own nodes that cost no data, because replicas or workers still receive everything. Those that do
-// are an outage (`CollectorHealth`).
+// Faulty links between Weir's own nodes that cost no data, because replicas or workers still receive everything. Those
+// that do are an outage (`CollectorHealth`).
 
 extension CollectorStatus {
     /// A link on which a running ingest node does not get through.
