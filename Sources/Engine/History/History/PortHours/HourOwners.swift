@@ -48,6 +48,8 @@ struct HourOwners {
     private var dividedSlots: Intervals {
         let readers: [Int] = times.indices.filter { !times[$0].isEmpty }
         guard readers.count > 1 else { return Intervals() }
+        // Successive single servers also meet within a slot, but no shard has moved between them.
+        guard readers.contains(where: { surveys[$0].survey.shardCount > 1 }) else { return Intervals() }
         let held = Intervals(union: times.flatMap(\.ranges))
         return readers.reduce(into: Intervals()) { divided, host in
             let slots = Intervals(union: times[host].ranges.map { PortHour.slots(overlapping: $0).interval })
