@@ -24,6 +24,18 @@ extension DefinitionService {
         }
     }
 
+    /// Deletes a mitigation that nothing replaces. That conflicts with no other coordinator's routes, so a leader
+    /// without its store needs no promise, and does not revert it.
+    package func withdrawMitigation(_ kind: DefinitionKind, name: String) async throws {
+        let change = DefinitionChange.delete(kind, name: name)
+        guard leadsWithoutStore else { return try await apply(change) }
+        try await inTurn { service in
+            guard service.leadsWithoutStore else { return try await service.make([change])[0].get() }
+            try await service.activateProvisionally([change])
+            service.storedMitigations?.remove(DefinitionID(kind, name: name))
+        }
+    }
+
     /// Activates the leader's mitigations on a follower that cannot read them from the store.
     package func adopt(_ mitigations: MitigationSet, areProvisional: Bool) async throws {
         try await inTurn { service in

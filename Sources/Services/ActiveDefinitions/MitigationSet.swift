@@ -45,6 +45,8 @@ package struct MitigationSet: Equatable, Sendable {
         return hasExpired ? MitigationSet(of: .empty) : self
     }
 
+    mutating func remove(_ id: DefinitionID) { definitions[id] = nil }
+
     func changes(from old: MitigationSet) -> [DefinitionChange] {
         let removed = old.definitions.keys.filter { definitions[$0] == nil }
         let changed = definitions.filter { old.definitions[$0.key] != $0.value }

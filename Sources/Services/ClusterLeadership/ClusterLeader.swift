@@ -104,10 +104,10 @@ package actor ClusterLeader {
 
     var hasWorkers: Bool { !membership.alive(.worker, now: monotonicNow).isEmpty }
 
-    /// Whether at least half of the map's workers send heartbeats to this leader.
+    /// Whether at least half as many workers as the map has send heartbeats to this leader. Restarted ones count too,
+    /// although the map cannot list them without the store.
     var isFollowed: Bool {
-        let alive = Set(membership.alive(.worker, now: monotonicNow).map(\.join.incarnation))
-        let count = membership.map.workers.count { alive.contains($0.incarnation) }
+        let count = membership.alive(.worker, now: monotonicNow).count
         return count > 0 && count * 2 >= membership.map.workers.count
     }
 

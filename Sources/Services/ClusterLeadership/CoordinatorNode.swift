@@ -38,6 +38,7 @@ package actor CoordinatorNode {
     /// Runs while this coordinator acts as the leader without the store.
     var acting: Task<Void, Never>?
     private(set) var storelessStandby: StorelessStandby?
+    var postponedEvents = PostponedEvents()
     var isolation = IsolationCheck()
     var lastReferralReport: ContinuousClock.Instant?
     /// Whether this coordinator has declined to lead, because another one has events that it lacks. Reset when somebody leads.
@@ -97,7 +98,11 @@ package actor CoordinatorNode {
     var termLeader: ClusterLeader? { if case .leading(let leader) = role { leader } else { nil } }
 
     /// Logs events of this coordinator's own, if it leads.
-    package func log(_ events: [ThresholdEvent]) { if !events.isEmpty { termLeader?.sequencer.add(Outbox(events: events), taken: {}) } }
+    package func log(_ events: [ThresholdEvent]) {
+        guard !events.isEmpty, let termLeader else { return }
+        if mandate.isActing { return postponedEvents.add(events) }
+        termLeader.sequencer.add(Outbox(events: events), taken: {})
+    }
 
     /// Sends the ports of tenants to the ingest nodes, if this coordinator leads.
     package func publish(_ ports: [TenantPort]) async {
@@ -214,6 +219,7 @@ package actor CoordinatorNode {
                 return false
             }
             let identity = TermIdentity(registry: registry, peers: peers, sequencer: sequencer)
+            if identity.isColdStart { await announceTakeover() }
             let stored: StoredValue? = try await store.read(ClusterLeader.mapKey)
             let map: ShardMap? = try stored.map { try ShardMap(wireBytes: $0.bytes) } ?? view.newestMap
             let (membership, terms) = configuration.resolved(stored: map)
@@ -228,6 +234,8 @@ package actor CoordinatorNode {
             defer { starting = nil }
             try await definitions.start(define: configuration.define)
             identity.begin()
+            let discarded = follower.takeDiscardedCount()
+            if discarded > 0 { sequencer.add(Outbox(eventsLost: discarded), taken: {}) }
             role = .leading(leader)
             roster.setLeading(true)
             termCount += 1
@@ -353,6 +361,7 @@ package actor CoordinatorNode {
         if let client = leaderClient { Task { await client.close() } }
         role = .none
         storelessStandby = nil
+        follower.noteDiscarded(postponedEvents.take())
         acting.take()?.cancel()
         // They ask the next leader. Here they would get the events that they know once more, when this coordinator copies those of that one.
         events.dismissWaiting()

@@ -103,6 +103,8 @@ final class EventTail: Sendable {
 /// Follows the leader's events in a following coordinator.
 final class EventFollower: Sendable {
     private let events: EventLog
+    /// Lost events that no leader has counted yet.
+    private let discardedCount = Mutex<UInt64>(0)
     private let view: ClusterView
     private let logger: Logger
     private let state = Mutex(State())
@@ -138,6 +140,21 @@ final class EventFollower: Sendable {
     /// Called when this coordinator begins to lead.
     func noteLeading() { state.withLock { $0 = State(hasOwnRecords: true) } }
 
+    /// Counts the events that an acting leader could not number before its term ended.
+    func noteDiscarded(_ outbox: Outbox) {
+        guard !outbox.isEmpty else { return }
+        let count = outbox.eventsLost + UInt64(outbox.events.count)
+        logger.warning("Discarded the events of a store outage: the leader term has ended", metadata: ["events": "\(count)"])
+        discardedCount.withLock { $0 += count }
+    }
+
+    func takeDiscardedCount() -> UInt64 {
+        discardedCount.withLock { count in
+            defer { count = 0 }
+            return count
+        }
+    }
+
     /// The current time of the sources, by this coordinator's clock.
     var time: SourceTime { SourceTime(isCapture: view.clock.isCapture, watermark: view.clock.now) }
 
@@ -149,6 +166,8 @@ final class EventFollower: Sendable {
                 while let message: EventTailMessage = try await stream.receive() {
                     // The leader awaits confirmations on this stream meanwhile.
                     if let losses = take(message) { Task { await LossReport.send(losses, to: leader) } }
+                    let discarded = takeDiscardedCount()
+                    if discarded > 0 { Task { await LossReport.send(Outbox(eventsLost: discarded), to: leader) } }
                     try await stream.send(true)
                 }
             } catch {}

@@ -43,9 +43,14 @@ extension Protector {
             }
         }
         guard !passes.isEmpty || !others.isEmpty || !obsolete.isEmpty else { return }
+        let mitigated = Set(names.compactMap(Mitigation.attack))
+        let ended = (Array(set.rules.keys) + set.routes.keys).filter { name in
+            Mitigation.attack(of: name).map { !mitigated.contains($0) } ?? false
+        }
         // No rule exists without its pass rules, and a new action is in place before the old one goes. A failure must
         // not delay withdrawals.
-        await apply(failures.isEmpty ? [passes, others + obsolete] : [obsolete, passes, others], in: .mitigations)
+        let batches = failures.isEmpty ? [passes, others + obsolete] : [obsolete, passes, others]
+        await apply(batches, in: .mitigations, ended: Set(ended))
     }
 
     /// Records which routers have the mitigations, and logs those that reach none.

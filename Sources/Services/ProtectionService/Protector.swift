@@ -247,7 +247,8 @@ package actor Protector {
 
     /// Applies batches of changes one after the other, and stops at a batch that fails. If the lane is busy, the next
     /// poll finds what is still missing. Only replays wait for the result.
-    func apply(_ batches: [[DefinitionChange]], in lane: Lane) async {
+    /// - Parameter ended: the mitigations whose attack needs none any more.
+    func apply(_ batches: [[DefinitionChange]], in lane: Lane, ended: Set<String> = []) async {
         guard !batches.allSatisfy(\.isEmpty), busy[lane] == nil else { return }
         let work = Task { [definitions = dependencies.definitions] in
             await withTaskGroup(of: (DefinitionChange, String?).self) { group in
@@ -255,9 +256,11 @@ package actor Protector {
                     for change in batch {
                         group.addTask {
                             do {
-                                switch lane {
-                                case .mitigations: try await definitions.applyMitigation(change)
-                                case .state: try await definitions.apply(change)
+                                switch (lane, change) {
+                                case (.mitigations, .delete(let kind, let name)) where ended.contains(name):
+                                    try await definitions.withdrawMitigation(kind, name: name)
+                                case (.mitigations, _): try await definitions.applyMitigation(change)
+                                case (.state, _): try await definitions.apply(change)
                                 }
                                 return (change, nil)
                             } catch {

@@ -12,6 +12,7 @@ from weirtest import check, equal, figure, wait_equal, wait_until, weir
 from weirtest.clusters import Etcd, clustered
 from weirtest.floods import Flood, border
 from weirtest.partitions import partitionable
+from weirtest.ports import free_port
 
 pytestmark = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
 
@@ -149,6 +150,56 @@ def test_emergency_stop_without_the_store(directory, leader_fails):
             settings = json.dumps(policy(hold=60))
             wait_equal("a change", lambda: standby.ask("/protection/json", "PUT", body=settings).status, 204, 30)
             wait_targets("resumes mitigation", survivors, ["192.0.2.7"])
+
+
+def test_a_new_coordinator_ends_provisional_mitigations(directory):
+    options = [*SMALL, *BGP, "--http-hostname", "127.0.0.1"]
+    with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, options=options, store=etcd.store) as cluster:
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0", *ALLOW_LIST)
+        put(cluster.front, "/protection/json", **policy(hold=60))
+        with border(int(ingest.ready["sflow"]), Flood("tcp", "192.0.2.0/24", 50_000)) as edge:
+            wait_until("the router reports", lambda: cluster.front.json("/agents/json"), 30)
+            leader, standby = roles(cluster)
+            lose_store(etcd, leader, standby)
+            edge.flows.append(Flood("ntp", "192.0.2.7", 500_000))
+            wait_targets("mitigates without the store", [leader, standby], ["192.0.2.7"])
+
+            # Only the new coordinator has the store's new address, and no member has that of the coordinator.
+            etcd.ports = free_port(), etcd.ports[1]
+            etcd.start()
+            cluster.store = etcd.store
+            newcomer = cluster.add_coordinator("newcomer")
+            wait_until("the new coordinator leads", lambda: newcomer.leads, 40)
+            wait_targets("has returned to the stored rules", [leader, standby], [])
+
+
+def test_an_attack_ends_without_the_store_and_the_standby(directory):
+    options = [*SMALL, *BGP, "--http-hostname", "127.0.0.1"]
+    with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, options=options, store=etcd.store) as cluster:
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0", *ALLOW_LIST)
+        put(cluster.front, "/protection/json", **policy())
+        traffic = Flood("tcp", "192.0.2.0/24", 50_000), Flood("ntp", "192.0.2.7", 500_000)
+        with border(int(ingest.ready["sflow"]), *traffic) as edge:
+            leader, standby = roles(cluster)
+            wait_targets("mitigates", [leader, standby], ["192.0.2.7"])
+            lose_store(etcd, leader, standby)
+            standby.kill()
+            equal("the rule remains", targets(leader.json("/bgp/flow/json")), ["192.0.2.7"])
+            edge.flows.pop()
+            wait_targets("withdraws it", [leader], [])
+            etcd.start()
+            wait_until("the leader has the store again", lambda: leader.leads, 40)
+            wait_until("the withdrawal is stored", lambda: b"ntp_192.0.2.7" not in stored_definitions(etcd), 30)
+
+
+def test_a_worker_restarts_without_the_store(directory):
+    with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, options=SMALL, store=etcd.store) as cluster:
+        leader, standby = roles(cluster)
+        lose_store(etcd, leader, standby)
+        cluster.workers[0].kill()
+        worker = cluster.add_worker(cluster.workers[0].name)
+        wait_until("the worker joins", lambda: any("Joined the cluster" in line for line in worker.errors), 30)
+        wait_equal("the leader accepts the emergency stop", lambda: emergency_stop(leader).status, 204, 30)
 
 
 def test_workers_leave_an_acting_leader_for_an_elected_one():

@@ -35,7 +35,9 @@ extension PeerDialer {
     /// The address of a coordinator that leads a later term than `leader`, or follows its leader.
     package func findSuccessor(of leader: ClusterIdentity, among coordinators: [PeerAddress]) async -> PeerAddress? {
         for (address, result) in zip(coordinators, await probe(coordinators)) {
-            if case .node(let node, _) = result, leader.isSucceeded(by: node.cluster) { return address }
+            guard case .node(let node, let hasLeader) = result, leader.isSucceeded(by: node.cluster) else { continue }
+            // Otherwise its token may as well be that of an earlier term, which `leader` has never seen.
+            if hasLeader || leader.sharesLeader(with: node.cluster) { return address }
         }
         return nil
     }

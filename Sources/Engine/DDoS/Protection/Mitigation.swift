@@ -43,6 +43,9 @@ package struct Mitigation: Hashable, Sendable {
     /// Whether a definition with this name belongs to protection.
     package static func isOwnName(_ name: String) -> Bool { name.hasPrefix(passPrefix) || parts(of: name) != nil }
 
+    /// The attack against which a definition with this name is directed; nil for pass rules and other definitions.
+    package static func attack(of name: String) -> AttackKey? { parts(of: name)?.key }
+
     /// nil for pass rules and for names of other definitions.
     static func parts(of name: String) -> (action: Policy.Action, key: AttackKey)? {
         guard name.hasPrefix(namePrefix) else { return nil }

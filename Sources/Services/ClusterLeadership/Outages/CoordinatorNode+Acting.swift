@@ -13,6 +13,9 @@ internal import Wire
 
 extension CoordinatorNode {
     private static let checkInterval = Duration.milliseconds(500)
+    /// For how long an acting leader waits for its workers, without and with the promises of all other coordinators.
+    /// Promises cannot lift the limit: the workers may have left for a coordinator that this one does not know.
+    private static let workerTimeout = Duration.seconds(15), promisedWorkerTimeout = Duration.seconds(60)
 
     /// Changes whenever this coordinator becomes the leader; nil while it neither leads nor acts as the leader.
     /// Waits while that is being checked, because jobs discard their state when a term ends.
@@ -52,6 +55,7 @@ extension CoordinatorNode {
             // Only now: while those reads hang, the lease and the promises can end.
             acting.take()?.cancel()
             mandate.endActing()
+            leader.sequencer.add(postponedEvents.take(), taken: {})
             try await definitions.storeMitigations()
         } catch {
             logger.warning("Failed to resume the leader term", metadata: ["error": "\(error)"])
@@ -69,16 +73,37 @@ extension CoordinatorNode {
         if let address { await storelessStandby?.noteLeader(at: address) }
     }
 
+    /// Called before the takeover of a process that has never had a leader. An acting leader has no promise from it,
+    /// and learns of it by this probe.
+    func announceTakeover() async { _ = await peers.probe(otherCoordinators) }
+
+    /// Only a coordinator that has read the store knows this one's address. It takes over after the response.
+    func noteProbe(by coordinator: NodeIdentity) async {
+        guard mandate.isActing, !roster.record.contains(coordinator.incarnation) else { return }
+        mandate.noteNewcomer(coordinator.name)
+        await definitions.revertMitigations()
+    }
+
+    private var otherCoordinators: [PeerAddress] { roster.others.compactMap { PeerAddress($0.candidate.address) } }
+
     private func checkMandate(of leader: ClusterLeader) async {
+        guard view.newestMap?.workers.isEmpty == false else {
+            if !Task.isCancelled { stopActing(because: "the cluster has no workers") }
+            return
+        }
+        var lastFollowed = ContinuousClock.now
         while !Task.isCancelled {
             let start = ContinuousClock.now
-            let others = roster.others.compactMap { PeerAddress($0.candidate.address) }
-            let successor = await peers.findSuccessor(of: peers.identity.cluster, among: others)
+            let successor = await peers.findSuccessor(of: peers.identity.cluster, among: otherCoordinators)
             let isFollowed = await leader.isFollowed
             guard !Task.isCancelled else { return }
             if let successor { return stopActing(because: "\(successor) has another leader") }
-            guard isFollowed else { return stopActing(because: "fewer than half of the workers follow it") }
-            mandate.confirm(at: start)
+            if isFollowed { lastFollowed = start }
+            let hasPromises = view.provisionalRefusal == nil
+            guard start - lastFollowed <= (hasPromises ? Self.promisedWorkerTimeout : Self.workerTimeout) else {
+                return stopActing(because: "fewer than half of the workers follow it")
+            }
+            if isFollowed || hasPromises { mandate.confirm(at: start) }
             try? await Task.sleep(for: Self.checkInterval)
         }
     }
@@ -103,6 +128,8 @@ extension CoordinatorNode {
         let standby = try stream.peer.incarnation
         var sent: (epoch: UInt64?, mitigations: MitigationSet?) = (nil, nil)
         stream.accept()
+        // The standby may have exited, and its next process is bound by no promise.
+        defer { mandate.releasePromise(of: standby) }
         while termLeader === leader, !Task.isCancelled {
             let requested = ContinuousClock.now
             let version = definitions.active.version

@@ -11,6 +11,7 @@ extension CoordinatorNode {
         if own.sharesLeader(with: member.cluster), own.isSucceeded(by: member.cluster) {
             await noteOtherLeader(at: nil)
         }
+        if member.role == .coordinator { await noteProbe(by: member) }
         guard member.role == .worker else { return }
         isolation.noteWorker()
         guard let leaderClient, confirmedLeader != nil else { return }

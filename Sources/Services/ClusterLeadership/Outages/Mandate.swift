@@ -13,6 +13,8 @@ package final class Mandate: Sendable {
         var confirmedUntil: ContinuousClock.Instant?
         /// Until when each standby has promised not to lead, by its incarnation.
         var promises: [UInt64: ContinuousClock.Instant] = [:]
+        /// A coordinator that has registered in the store since this one lost it.
+        var newcomer: String?
     }
 
     let lease = LeaderLease()
@@ -37,7 +39,8 @@ package final class Mandate: Sendable {
     func beginActing() { state.withLock { $0.isActing = true } }
     func endActing() { state.withLock { $0 = State() } }
 
-    /// - Parameter start: when the check began that found the workers following, and no successor.
+    /// - Parameter start: when the check began that found no successor, and either the workers following or
+    ///   all promises.
     func confirm(at start: ContinuousClock.Instant) {
         state.withLock { $0.confirmedUntil = start + Self.confirmationTime }
     }
@@ -55,6 +58,10 @@ package final class Mandate: Sendable {
 
     func releasePromise(of standby: UInt64) { state.withLock { $0.promises[standby] = nil } }
 
+    func noteNewcomer(_ name: String) { state.withLock { $0.newcomer = name } }
+
+    var newcomer: String? { state.withLock { $0.newcomer } }
+
     func hasPromise(of standby: UInt64) -> Bool { state.withLock { $0.promises[standby].map { .now < $0 } ?? false } }
 }
 
@@ -63,7 +70,8 @@ extension ClusterView {
 
     /// Why an acting leader may not change mitigations; nil if it may.
     package var provisionalRefusal: String? {
-        let rivals = roster.others.filter { !mandate.hasPromise(of: $0.incarnation) }.map(\.candidate.name)
+        var rivals = Set(roster.others.filter { !mandate.hasPromise(of: $0.incarnation) }.map(\.candidate.name))
+        if let newcomer = mandate.newcomer { rivals.insert(newcomer) }
         guard !rivals.isEmpty else { return nil }
         return "the cluster store is unavailable, and \(rivals.ordered().joined(separator: ", ")) may have been elected"
     }
