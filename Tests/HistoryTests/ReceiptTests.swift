@@ -203,6 +203,38 @@ private final class LinkedCluster {
         #expect(try await cluster.samples().gaps == Intervals(instant(5) + 1..<instant(10) + 1))
     }
 
+    @Test func aShortfallIsAGapOfItsShardsOnly() async throws {
+        let cluster = try SimulatedCluster(MemoryBucket(), at: 0)
+        for time: Int64 in 1...10 { cluster.receive(at: time) }
+        let times = Intervals(instant(1)..<instant(10))
+        let delivery = IngestDelivery(traffic: times, delivered: times, complete: times, datagramCount: 10)
+        cluster.workers[0].history.store.note(delivery, from: 1)
+        let gaps: [HistoryGap] = try await cluster.coordinator(at: 20).samples(1...10).gaps
+        #expect(
+            gaps == [HistoryGap(interval: times.ranges[0], shardCount: 2, neededCount: 4, reason: Shortfalls.reason)])
+    }
+
+    /// Both ingest nodes pause for longer than an installation counts as active.
+    @Test func anInstallationDoesNotLackTheDatagramsOfAnother() async throws {
+        let objects = MemoryBucket()
+        let former: [SimulatedCluster] = try (0..<2).map { _ in try SimulatedCluster(objects, replicas: 2, at: 0) }
+        for (index, cluster) in former.enumerated() {
+            try await cluster.coordinator(at: Int64(index)).distributeProvenance()
+            let (first, last) = (Int64(1 + index), Int64(100 + index))
+            for time in [first, last] { cluster.receive(at: time) }
+            cluster.idle(until: 110)
+            let traffic = Intervals(instant(first)..<instant(last) + 1)
+            let times = Intervals(0..<instant(110))
+            let delivery = IngestDelivery(traffic: traffic, delivered: times, complete: times, datagramCount: 2)
+            for worker in cluster.workers { worker.history.store.note(delivery, from: UInt64(index)) }
+            cluster.upload()
+        }
+        let present = try SimulatedCluster(objects, at: 120)
+        let (counts, gaps) = try await present.coordinator(at: 120).samples(1...105)
+        #expect(counts == [1: 1, 2: 1, 100: 1, 101: 1])
+        #expect(gaps.isEmpty)
+    }
+
     /// The primary misses ten minutes of polls. The stored rates of two hosts would not fit together.
     @Test func anHourIsBilledFromTheReplicaThatHasAllOfIt() async throws {
         let origin: Int64 = PolledCluster.origin

@@ -7,12 +7,12 @@ import QueryDistribution
 import SeededRandom
 import SFlow
 import Testing
-import Worker
 
 @testable import AgentRecords
 @testable import Queries
 @testable import QueryScope
 @testable import ShardEngine
+@testable import Worker
 
 /// Samples of flows that cross several switches, with loss, duplicates, delays and pauses.
 private struct FlowStream {
@@ -184,6 +184,28 @@ extension Process {
 
     private func text(_ flow: ActiveFlowAnswer) -> String {
         "\(flow.key) \(flow.value) \(flow.tally.count) \(String(describing: flow.tally.best))"
+    }
+
+    @Test(arguments: [0, 1, 9, 60, 5_000]) func pruningBetweenSlicesLosesNoLargeFlow(maxFlows: Int) async throws {
+        let process = Process(executors: 1, shards: 3)
+        defer { process.stop() }
+        let definitions = try SameFlows.definitions()
+        await process.pool.setFlows(definitions)
+        var stream = FlowStream(seed: 1)
+        let arrivals = stream.seconds(8, agents: 40)
+        process.feed(arrivals)
+        await process.pool.drain()
+        let instant = Instant(nanoseconds: try #require(arrivals.last).time)
+        for definition in definitions {
+            let query = ActiveFlowsQuery(agents: .all, flow: definition.name, maxFlows: maxFlows)
+            let (search, undivided) = await process.pool.executors[0].run { shards in
+                var search = LargestFlowSearch(query, at: instant), slices = ShardSlices()
+                while !slices.isDone { slices.withNext(agentsMax: 2, of: shards) { slice, _ in search.add(slice) } }
+                return (search, shards.largestFlows(query, at: instant))
+            }
+            #expect(query.answer(search.flows).map(\.key) == query.answer(undivided.flows).map(\.key))
+            #expect(query.answer(search.flows).map(\.tally.best?.place) == query.answer(undivided.flows).map(\.tally.best?.place))
+        }
     }
 
     /// If the largest rate decides, most flows are skipped; otherwise rates are added up by the flow's number instead of its

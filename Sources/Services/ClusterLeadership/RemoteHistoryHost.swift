@@ -10,8 +10,8 @@ internal import Transport
 internal import Wire
 
 final class RemoteHistoryHost: HistoryHost {
-    /// After a timeout, only one request at a time waits for the worker. Otherwise all queries would, and fill their
-    /// slots, although replicas can respond.
+    /// After a timeout, only one request at a time waits for a sign of life from the worker. Otherwise all queries
+    /// would, and fill their slots, although replicas can respond.
     private enum Responsiveness { case responsive, silent, beingProbed }
 
     private let client: PeerClient
@@ -34,14 +34,14 @@ final class RemoteHistoryHost: HistoryHost {
         do throws(PeerError) {
             let message = AnyHistoryRequest(request)
             let stream = try await client.open(ClusterPath.history, sending: message, within: Self.deadline)
-            answer = try await stream.receive(within: Self.deadline)
+            answer = try await stream.receive(within: Self.deadline) { self.noteSignOfLife() }
             stream.finish()
         } catch {
             note(error)
             try Task.checkCancellation()
             throw HostUnavailable(host: name, why: error.description)
         }
-        responsiveness.withLock { $0 = .responsive }
+        noteSignOfLife()
         switch answer {
         case .part(.response(let response, let scanNanoseconds))?:
             if let scanNanoseconds { CPUMeter.current?.addScan(nanoseconds: scanNanoseconds, at: name) }
@@ -51,6 +51,8 @@ final class RemoteHistoryHost: HistoryHost {
         case .older?, nil: throw HostUnavailable(host: name, why: "closed the stream before the response was complete")
         }
     }
+
+    private func noteSignOfLife() { responsiveness.withLock { $0 = .responsive } }
 
     private func note(_ error: PeerError) {
         responsiveness.withLock { state in

@@ -101,7 +101,7 @@ struct RemoteShardHost: ShardHost {
         _ stream: MessageStream, _ request: some WireCodable & Sendable
     ) async throws -> Part {
         try await failingAsUnavailable {
-            try await withDeadline(RemoteShardHost.deadline) { () throws(PeerError) in try await stream.send(request) }
+            try await stream.send(request, within: RemoteShardHost.deadline)
             guard let part: Part = try await receive(from: stream) else {
                 throw unavailable("closed the stream before the response was complete")
             }

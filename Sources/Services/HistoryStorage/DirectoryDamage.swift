@@ -8,7 +8,7 @@ internal import Synchronization
 
 final class DirectoryDamage: Sendable {
     /// Held during a flush and while a segment is restored, so that no file is replaced while it grows or is evicted.
-    let writing = Mutex(())
+    private let writing = Mutex(())
     let activity = DiskActivity()
     private let path: String
     private let log: DamageLog
@@ -27,7 +27,7 @@ final class DirectoryDamage: Sendable {
     var numbers: Set<Int> { found.withLock { Set($0.keys) } }
 
     func whileWriting(_ body: () throws -> Void) rethrows {
-        try activity.write { try writing.withLock { _ in try body() } }
+        try writing.withLock { _ in try body() }
     }
 
     func note(_ error: any Error, reading name: String) {

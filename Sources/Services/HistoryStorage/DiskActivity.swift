@@ -11,7 +11,7 @@ final class DiskActivity: Sendable {
     private enum Kind {
         /// One system call.
         case read
-        /// All that belongs to a flush, including compression.
+        /// One operation of a writer, such as replacing a file, without any computation or wait for a lock.
         case write
 
         /// A query waits five seconds for the slot of a scan, which must be free again by then. Unit: nanoseconds.
@@ -38,6 +38,8 @@ final class DiskActivity: Sendable {
     init(now: @escaping @Sendable () -> Int64 = { monotonicNow }) { self.now = now }
 
     var isStalled: Bool { hasStalled(.read) || hasStalled(.write) }
+
+    var isWriting: Bool { state.withLock { $0.operations.contains { $0.kind == .write } } }
 
     /// Whether queries should prefer another source.
     var isSlow: Bool { longestDuration(of: .read) > Self.slowReadDuration || hasStalled(.write) }

@@ -62,8 +62,13 @@ final class RunningScan<Response: Sendable>: Sendable {
         // Counted in checks, so that a pause of the process is not held against the scan.
         var idleTime = Duration.zero
         await JobClock.machine.every(Self.checkInterval) {
-            idleTime = hasAdvanced.exchange(false, ordering: .relaxed) ? .zero : idleTime + Self.checkInterval
             let isDiskStalled = disk.isStalled
+            if hasAdvanced.exchange(false, ordering: .relaxed) {
+                idleTime = .zero
+            } else if isDiskStalled || !disk.isWriting {
+                // A backup waits for a flush, which may take any time on a slow disk.
+                idleTime += Self.checkInterval
+            }
             guard idleTime >= (isDiskStalled ? Self.idleTimeMax.onStalledDisk : Self.idleTimeMax.otherwise) else {
                 return
             }

@@ -45,9 +45,11 @@ struct SegmentIndex: Sendable {
 
     /// - Returns: the size of the file.
     @discardableResult
-    func write(to directory: DataDirectory) throws(StoreError) -> Int {
+    func write(to directory: DataDirectory, activity: DiskActivity = DiskActivity()) throws(StoreError) -> Int {
         let bytes = VersionedFile.bytes(wireBytes)
-        for name in SegmentIndex.fileNames { try directory.replace(name, with: bytes, isPrivate: true) }
+        for name in SegmentIndex.fileNames {
+            try activity.write { () throws(StoreError) in try directory.replace(name, with: bytes, isPrivate: true) }
+        }
         return bytes.count
     }
 }

@@ -58,17 +58,32 @@ struct SegmentSet {
     /// Finds deleted segments before a query needs them, and writes the format version if it is missing.
     private mutating func audit() {
         lastAudit = monotonicNow
-        directory.recordFormatVersion()
+        activity.write { directory.recordFormatVersion() }
         damage.prune(to: index)
-        let present = Set(fileNames(in: directory.path))
+        let present = Set(listing)
         for segment in index.segments.joined() where !present.contains(segment.name) {
             // The listing is empty if it fails.
-            do { _ = try directory.open(segment.name) } catch { damage.note(error, reading: segment.name) }
+            do { _ = try activity.write { try directory.open(segment.name) } } catch {
+                damage.note(error, reading: segment.name)
+            }
         }
     }
 
+    /// Each file operation is timed by itself, so that a slow disk does not count as one that hangs.
+    var activity: DiskActivity { damage.activity }
+
+    private var listing: [String] { activity.write { fileNames(in: directory.path) } }
+
+    private func checkRoom(for bytes: Int) throws(StoreError) {
+        try activity.write { () throws(StoreError) in try budget.checkRoom(for: bytes) }
+    }
+
+    private func removeFile(_ name: String) throws { try activity.write { try directory.remove(name) } }
+
     /// The size to which the disk lets the history grow now.
-    var diskLimit: Int { budget.limit(at: index.fileBytes, fileCount: index.segments.joined().count) }
+    var diskLimit: Int {
+        activity.write { budget.limit(at: index.fileBytes, fileCount: index.segments.joined().count) }
+    }
 
     func reader(error: String?) -> SegmentReader {
         SegmentReader(
@@ -81,9 +96,9 @@ struct SegmentSet {
     /// them as gaps until they are restored from a bucket.
     /// - Returns: whether anything was deleted.
     mutating func recoverFromDeletion() throws(StoreError) -> Bool {
-        let deleted = open.filter { $0.value.file.isDeleted }.keys
+        let deleted = open.filter { entry in activity.write { entry.value.file.isDeleted } }.keys
         for sequence in deleted { close(sequence) }
-        let wasDeleted = try directory.recreateIfDeleted() || !deleted.isEmpty
+        let wasDeleted = try activity.write(directory.recreateIfDeleted) || !deleted.isEmpty
         if wasDeleted || monotonicNow - lastAudit > SegmentSet.auditInterval { audit() }
         guard wasDeleted else { return false }
         logger.error(
@@ -116,7 +131,7 @@ struct SegmentSet {
         -> Int
     {
         let bytes = batches.reduce(into: [UInt8]()) { $0 += $1.bytes }
-        try budget.checkRoom(for: bytes.count)
+        try checkRoom(for: bytes.count)
         // After an error the file may end with a part of a batch, so it is not continued.
         let current = open.removeValue(forKey: sequence)
         let number = current?.number ?? takeNumber()
@@ -147,13 +162,15 @@ struct SegmentSet {
     /// - Parameter existing: nil to create the file.
     private func write(_ bytes: [UInt8], to number: Int, file existing: Descriptor?) throws(StoreError) -> Descriptor {
         do throws(SystemError) {
-            let file = if let existing { existing } else { try directory.create(Segment.name(number)) }
-            try file.writeAll(bytes)
+            let file = try activity.write { () throws(SystemError) in
+                if let existing { existing } else { try directory.create(Segment.name(number)) }
+            }
+            try activity.write { () throws(SystemError) in try file.writeAll(bytes) }
             // The index must not list what a power failure can still lose.
-            try file.synchronize()
+            try activity.write(file.synchronize)
             return file
         } catch {
-            if existing == nil { try? directory.remove(Segment.name(number)) }
+            if existing == nil { try? removeFile(Segment.name(number)) }
             throw StoreError(cannot: "write \(directory.path)/\(Segment.name(number))", error)
         }
     }
@@ -165,14 +182,14 @@ struct SegmentSet {
     mutating func commit(publish: (SegmentSet, StoreError?) -> Void) {
         var failure: StoreError?
         do {
-            indexBytes = try index.write(to: directory)
+            indexBytes = try index.write(to: directory, activity: activity)
             files = files.replacing(replaced.map(Segment.name))
         } catch {
             failure = error
         }
         publish(self, failure)
         let deleted = exchange(&evicted, with: []) + (failure == nil ? exchange(&replaced, with: []) : [])
-        for number in deleted { try? directory.remove(Segment.name(number)) }
+        for number in deleted { try? removeFile(Segment.name(number)) }
         // A full disk may have room for the index only now. The old one would report those files as missing.
         if failure != nil, !deleted.isEmpty { commit(publish: publish) }
     }
@@ -202,9 +219,11 @@ struct SegmentSet {
             Segment(number: takeNumber(), extent: $0.extent, fileBytes: $0.file.byteCount, batchCount: 1)
         }
         // With their numbers in the index, recovery deletes the files instead of preserving them as damaged.
-        try index.write(to: directory)
+        try index.write(to: directory, activity: activity)
         do {
-            for (output, segment) in zip(outputs, merged) { try directory.rename(output.file.name, to: segment.name) }
+            for (output, segment) in zip(outputs, merged) {
+                try activity.write { try directory.rename(output.file.name, to: segment.name) }
+            }
         } catch {
             evicted += merged.map(\.number)
             throw error
@@ -315,7 +334,7 @@ struct SegmentSet {
     }
 
     private mutating func copy(_ segment: Segment, of layer: Int, from time: Int64) throws(StoreError) -> Segment {
-        try budget.checkRoom(for: segment.fileBytes)
+        try checkRoom(for: segment.fileBytes)
         var retained: [(file: SegmentFile, batch: SegmentFile.Batch)] = []
         var failure: SystemError?
         func note(_ error: any Error) { failure = error as? SystemError }
@@ -347,7 +366,7 @@ struct SegmentSet {
                 (target, bytes) = (try write(bytes, to: copy.number, file: target), [])
             }
         } catch {
-            try? directory.remove(copy.name)
+            try? removeFile(copy.name)
             throw error
         }
         index.missing[layer].formUnion(unreadable)
@@ -356,11 +375,11 @@ struct SegmentSet {
 
     /// Deletes the segments that recovery has renamed, if they were last written before a time of the clock.
     func expireRenamed(before time: Int64) {
-        for name in fileNames(in: directory.path)
+        for name in listing
         where name.split(separator: ".").dropFirst().joined(separator: ".").hasPrefix("segment.damaged-") {
             guard let file = FileIdentity(path: "\(directory.path)/\(name)"),
                 file.modifiedSeconds < time / 1_000_000_000,
-                (try? directory.remove(name)) != nil
+                (try? removeFile(name)) != nil
             else { continue }
             logger.notice(
                 "Deleted a renamed segment that is older than history.retention",

@@ -71,7 +71,7 @@ final class SegmentWriter {
     }
 
     var directory: DataDirectory { segments.directory }
-    var activity: DiskActivity { segments.damage.activity }
+    var activity: DiskActivity { segments.activity }
     var sizes: SegmentSizes { segments.sizes }
     var indexBytes: Int { segments.indexBytes }
     var hasFailed: Bool { error != nil }
@@ -90,11 +90,12 @@ final class SegmentWriter {
 
     func store(clusterID: String) throws(StoreError) {
         self.clusterID = clusterID
-        try activity.write(writeClusterID)
+        try writeClusterID()
     }
 
     private func writeClusterID() throws(StoreError) {
-        if let clusterID { try ClusterIDFile.write(clusterID, in: directory) }
+        guard let clusterID else { return }
+        try activity.write { () throws(StoreError) in try ClusterIDFile.write(clusterID, in: directory) }
     }
 
     /// Writes nothing else. A directory without a history has no past that facts could describe, and stays empty.
@@ -103,7 +104,7 @@ final class SegmentWriter {
         segments.damage.whileWriting {
             var failure: StoreError?
             do throws(StoreError) {
-                try directory.ensureLocked()
+                try activity.write(directory.ensureLocked)
                 try writeFacts()
             } catch {
                 failure = error
@@ -118,7 +119,7 @@ final class SegmentWriter {
     }
 
     private func flushExclusively(isLast: Bool, expiry: Int64?) {
-        do { try directory.ensureLocked() } catch { return publish(error) }
+        do { try activity.write(directory.ensureLocked) } catch { return publish(error) }
         // Enough entries for a good chunk are not encoded twice.
         let enough = min(store.stagingBytes / 2, 2 << 20)
         store.compact { isLast || expiry != nil || $0.reduce(0) { $0 + $1.unjournaled.range.count } >= enough }
@@ -333,6 +334,8 @@ final class SegmentWriter {
 
     private func replace(_ file: DetailFile, with contents: [UInt8]) throws(StoreError) {
         let bytes = VersionedFile.bytes(contents)
-        for name in file.fileNames { try segments.directory.replace(name, with: bytes, isPrivate: true) }
+        for name in file.fileNames {
+            try activity.write { () throws(StoreError) in try directory.replace(name, with: bytes, isPrivate: true) }
+        }
     }
 }

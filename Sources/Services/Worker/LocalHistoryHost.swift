@@ -57,11 +57,7 @@ package final class LocalHistoryHost: HistoryHost {
         if let agents = request.namedAgents { await updateNames(of: agents) }
         // A scan that stalls is abandoned.
         RequestProgress.current?.assume()
-        do {
-            return try await scan(service.store, for: request)
-        } catch let error as AbandonedScan {
-            throw HostUnavailable(host: "the history", why: error.reason)
-        }
+        return try await scan(service.store, for: request)
     }
 
     /// A host for a history that is no longer being recorded. It uses this one's threads and live state.
@@ -77,6 +73,14 @@ package final class LocalHistoryHost: HistoryHost {
     }
 
     private func scan<Request: HistoryRequest>(_ store: HistoryStore, for request: Request) async throws
+        -> Request.Response
+    {
+        do { return try await runScan(of: store, for: request) } catch let error as AbandonedScan {
+            throw HostUnavailable(host: "the history", why: error.reason)
+        }
+    }
+
+    private func runScan<Request: HistoryRequest>(of store: HistoryStore, for request: Request) async throws
         -> Request.Response
     {
         let current = current.withLock { $0 }

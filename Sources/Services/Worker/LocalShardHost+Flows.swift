@@ -22,15 +22,11 @@ extension LocalShardHost {
     }
 
     private func largestFlows(_ query: ActiveFlowsQuery, at instant: Instant) async throws -> (any FlowMeasurement)? {
-        let found: [(flows: FlowPartial, isAll: Bool, keySeparator: String)] = try await gather(inSlicesOf: query.sliceSize) { shards in
-            guard let shard = shards.first, let flow = shard.flow(named: query.flow) else { return nil }
-            let (flows, isAll) = shards.largestFlows(query, at: instant)
-            return (flows, isAll, shard.flows[flow].keySeparator)
-        }
-        guard let first = found.first else { return nil }
+        let found = try await reduce(into: LargestFlowSearch(query, at: instant), inSlicesOf: query.sliceSize) { $0.add($1) }
+        guard let keySeparator = found.compactMap(\.keySeparator).first else { return nil }
         let snapshot = FlowSnapshot(
             query.merge(found.map(\.flows)), mode: query.mode, isAll: found.allSatisfy(\.isAll))
-        return Largest(keySeparator: first.keySeparator, snapshot: snapshot) { try await count(query, $0, at: instant) }
+        return Largest(keySeparator: keySeparator, snapshot: snapshot) { try await count(query, $0, at: instant) }
     }
 
     /// The number of data sources of each flow, in the order of the keys.

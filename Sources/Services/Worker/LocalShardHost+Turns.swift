@@ -5,15 +5,21 @@ internal import ShardEngine
 private import Synchronization
 
 extension LocalShardHost {
+    /// Each slice has a fixed cost, and may have a result of its own. The margin is for agents that appear meanwhile.
+    private static let slicesMax = GatheredFlows.partsMax / 4
+
     /// Runs `body` for each slice of the shards, on all executors concurrently.
     /// - Returns: the result of each executor.
     func reduce<Result: Sendable>(
         into initial: Result, inSlicesOf size: SliceSize, _ body: @escaping @Sendable (inout Result, [Shard]) -> Void
     ) async throws -> [Result] {
         let start = (result: initial, slices: ShardSlices(), size: size)
+        let slicesPerExecutor = max(1, Self.slicesMax / max(1, executors.count))
         let ends = try await run(from: executors.map { _ in start }, on: executors) { state, shards, turn in
             var slices = state.slices
-            slices.withNext(agentsMax: state.size.agentsMax, of: shards) { slice, _ in body(&state.result, slice) }
+            let agentsMin = shards.reduce(0) { $0 + $1.agents.count } / slicesPerExecutor + 1
+            let agentsMax = state.size.agentsMax.map { max($0, agentsMin) }
+            slices.withNext(agentsMax: agentsMax, of: shards) { slice, _ in body(&state.result, slice) }
             state.slices = slices
             state.size.adapt(toShare: turn.usedShare)
             return slices.isDone

@@ -32,6 +32,7 @@ final class MessageEndpoint {
     private var sendFailure: PeerError?
 
     // Receiving.
+    private(set) var receivedBytes = 0
     private var decoder: MessageDecoder
     /// Decoded messages in order; all but the last are large.
     private var ready: [FramedMessage] = []
@@ -65,6 +66,8 @@ final class MessageEndpoint {
     /// Whether the peer may still be told no.
     var canRefuse: Bool { pendingHead != nil && failure == nil }
 
+    var unsentBytes: Int { driver?.session.unsentBytes(stream: stream) ?? 0 }
+
     // MARK: From the tasks
 
     func addResponseHeaders(_ headers: HTTPHeaderFields) {
@@ -91,7 +94,7 @@ final class MessageEndpoint {
             traffic.sent(message)
         }
         driver.scheduleFlush()
-        if driver.session.unsentBytes(stream: stream) <= Self.unsentBytesMax {
+        if unsentBytes <= Self.unsentBytesMax {
             waiter.resume(.success([]))
         } else {
             senders.append(waiter)
@@ -162,6 +165,7 @@ final class MessageEndpoint {
 
     func receive(_ bytes: ByteBuffer) {
         traffic.received(bytes: bytes.readableBytes)
+        receivedBytes += bytes.readableBytes
         if isDiscarding || failure != nil {
             // Reopen the connection's window for the other streams.
             driver?.session.consume(stream: stream, streamBytes: 0, connectionBytes: bytes.readableBytes)

@@ -91,6 +91,17 @@ package final class MessageStream: Sendable {
         perform { $0.fail(PeerError(.cancelled, "the stream was cancelled")) }
     }
 
+    /// The bytes received so far, including those of an incomplete message, and the bytes that wait to be sent. Both are 0
+    /// once the stream has ended.
+    package func byteCounts() async -> (received: Int, unsent: Int) {
+        guard outcome.value == nil else { return (0, 0) }
+        return await withCheckedContinuation { continuation in
+            endpoint.eventLoop.execute { [endpoint] in
+                continuation.resume(returning: (endpoint.value.receivedBytes, endpoint.value.unsentBytes))
+            }
+        }
+    }
+
     // MARK: Reaching the event loop
 
     /// Runs `body` and its child tasks on the stream's event loop. For tasks that only pass messages on, and never block.

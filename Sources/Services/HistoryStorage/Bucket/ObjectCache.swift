@@ -32,10 +32,10 @@ final class ObjectCache: Sendable {
         removeAll()
     }
 
-    subscript(key: String) -> [UInt8]? { activity.isSlow ? nil : try? activity.read { read(key) } }
+    subscript(key: String) -> [UInt8]? { activity.isSlow ? nil : read(key) }
 
     func insert(_ bytes: [UInt8], for key: String) {
-        if !activity.isSlow { activity.write { write(bytes, for: key) } }
+        if !activity.isSlow { write(bytes, for: key) }
     }
 
     private func read(_ key: String) -> [UInt8]? {
@@ -45,7 +45,9 @@ final class ObjectCache: Sendable {
             state.entries[key]?.lastUse = use
             return state.entries[key]
         }
-        return entry.flatMap { try? directory.open($0.name).read($0.byteCount, at: 0) }
+        return entry.flatMap { entry in
+            try? activity.read { try directory.open(entry.name).read(entry.byteCount, at: 0) }
+        }
     }
 
     private func write(_ bytes: [UInt8], for key: String) {
@@ -61,7 +63,7 @@ final class ObjectCache: Sendable {
             let name = "\(state.uses)\(ObjectCache.suffix)"
             state.entries[key] = Entry(name: name, byteCount: bytes.count, lastUse: state.uses)
             state.bytes += size
-            do { try directory.create(name).writeAll(bytes) } catch { remove(key, from: &state) }
+            do { try activity.write { try directory.create(name).writeAll(bytes) } } catch { remove(key, from: &state) }
         }
     }
 
@@ -82,12 +84,12 @@ final class ObjectCache: Sendable {
 
     /// Twice the reserve of the history stays free, so that the cache displaces no segments.
     func hasRoom(for bytes: Int) -> Bool {
-        directory.space.map { $0.free - bytes >= 2 * DiskBudget.reserve(of: $0.total) } ?? true
+        activity.write { directory.space }.map { $0.free - bytes >= 2 * DiskBudget.reserve(of: $0.total) } ?? true
     }
 
     private func remove(_ key: String, from state: inout State) {
         guard let entry = state.entries.removeValue(forKey: key) else { return }
         state.bytes -= max(entry.byteCount, ObjectCache.entryBytesMin)
-        try? directory.remove(entry.name)
+        try? activity.write { try directory.remove(entry.name) }
     }
 }

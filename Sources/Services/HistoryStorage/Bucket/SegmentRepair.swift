@@ -34,7 +34,9 @@ struct SegmentRepair {
                         guard isMissing || replica.isIntact(of: layer, in: Download(contents: bytes)) else {
                             throw DamagedSegment()
                         }
-                        try damage.writing.withLock { _ in if listed != nil { try install(&bytes, as: replica.name) } }
+                        try damage.whileWriting {
+                            if listed != nil { try damage.activity.write { try install(&bytes, as: replica.name) } }
+                        }
                         logger.notice("Restored a segment of the history from the bucket", metadata: metadata)
                     }
                 } catch  where (error as? ObjectStoreError)?.concernsOneObject ?? true {

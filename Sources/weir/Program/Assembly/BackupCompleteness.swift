@@ -32,7 +32,9 @@ struct BackupCompleteness {
         }
         if !histories.isEmpty, let usage, let held {
             // The leader forgets a worker that has stopped or failed, whose volume may still have a part of the bills.
-            let gaps: [HistoryGap] = usage.gaps(in: max(held.lowerBound, billedSince)..<end)
+            // No worker has the datagrams that were lost on their way, so those are no reason to refuse.
+            let billed: Range<Int64> = max(held.lowerBound, billedSince)..<end
+            let gaps: [HistoryGap] = usage.unrecorded(in: billed, unreadable: usage.outages)
             noteGap(of: "some", in: Intervals(union: gaps.filter { $0.shardCount < $0.neededCount }.map(\.interval)))
         }
         // A worker's name is more useful than the times that it causes, so it replaces those.

@@ -103,7 +103,7 @@ private struct MetricQueryRun {
     private func unpolled(_ plan: ScanPlan, ports: [[PortID]]?) async throws -> Set<Int> {
         var arrivals = Intervals()
         var outages: [(overlapping: ClosedRange<Int>, within: [Int])] = []
-        for outage in plan.outages.ranges where outage.overlaps(steps.interval) {
+        for outage in plan.timesWithLosses.ranges where outage.overlaps(steps.interval) {
             let visible = outage.clamped(to: steps.interval)
             let overlapping = steps.index(of: visible.lowerBound)...steps.index(of: visible.upperBound - 1)
             let within = overlapping.filter { steps[$0].clamped(to: outage) == steps[$0] }

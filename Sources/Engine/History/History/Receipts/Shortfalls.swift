@@ -24,6 +24,23 @@ struct Shortfalls {
         let rate: Double
     }
 
+    /// What all hosts know of an ingest process.
+    private struct Source {
+        var traffic = Intervals()
+        var rate = 0.0
+        var installations: Set<Installation> = []
+
+        /// Installations can share a bucket, but an ingest process sends only to the workers of its own.
+        func traffic(for runs: [RecordedRun]) -> Intervals {
+            let foreign: [RecordedRun] = runs.filter { run in
+                !installations.contains(run.installation) && installations.contains(where: run.installation.isDistinct)
+            }
+            guard !foreign.isEmpty else { return traffic }
+            guard foreign.count < runs.count else { return Intervals() }
+            return foreign.reduce(traffic) { $0.subtracting($1.times) }
+        }
+    }
+
     private struct Host {
         /// In order of time, and disjoint.
         var losses: [Loss] = []
@@ -56,14 +73,19 @@ struct Shortfalls {
     }
 
     private init(_ surveys: Surveys) {
-        var sources: [UInt64: (traffic: Intervals, rate: Double)] = [:]
+        var sources: [UInt64: Source] = [:]
+        // Present hosts are one cluster, whether or not they know its ID.
+        let hasArchives: Bool = surveys.contains { $0.host is ArchiveHost }
         var active = Intervals()
         let hasSilences: Bool = surveys.contains { !$0.survey.silences.isEmpty }
         for (_, survey) in surveys {
             for (source, receipt) in survey.receipts.bySource {
-                var known = sources[source] ?? (Intervals(), 0)
+                var known = sources[source] ?? Source()
                 known.traffic.formUnion(receipt.traffic.subtracting(survey.withheld))
                 known.rate = max(known.rate, receipt.datagrams)
+                for run in survey.runs where hasArchives && receipt.traffic.ranges.contains(where: run.times.overlaps) {
+                    known.installations.insert(run.installation)
+                }
                 sources[source] = known
             }
             for run in survey.runs where hasSilences { active.formUnion(run.active) }
@@ -75,7 +97,7 @@ struct Shortfalls {
             var losses: [Loss] = []
             for (source, known) in ordered {
                 let receipt: Receipt = survey.receipts.bySource[source] ?? Receipt()
-                let lacking: Intervals = Self.lacking(of: known.traffic, receipt, in: survey)
+                let lacking: Intervals = Self.lacking(of: known.traffic(for: survey.runs), receipt, in: survey)
                 let dropped: Intervals = lacking.subtracting(receipt.delivered)
                 losses += dropped.ranges.map { Loss(interval: $0, rate: known.rate) }
                 losses += lacking.subtracting(dropped).ranges.map {

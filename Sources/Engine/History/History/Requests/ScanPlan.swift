@@ -50,8 +50,8 @@ package struct ScanPlan: Sendable {
     private(set) var excluded = Intervals(), exclusionCount = 0
     /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive
     /// are read.
-    private(set) var outages = Intervals()
-    /// By needed shard: the times at which even its fullest replica is known to lack datagrams. They count as outages.
+    package private(set) var outages = Intervals()
+    /// By needed shard: the times at which even its fullest replica is known to lack datagrams.
     private(set) var incomplete: [Int: Intervals] = [:]
     private let shardCount: Int
     private var surveys: Surveys
@@ -143,7 +143,6 @@ package struct ScanPlan: Sendable {
             held.formUnion(taken)
             if candidate.shortfall.isKnown, !taken.isEmpty {
                 incomplete[owned.shard, default: Intervals()].formUnion(taken)
-                outages.formUnion(taken)
             }
             for range in taken.ranges { left[owned.shard].remove(range) }
             // A host without traffic is no substitute for an unreadable one that had some.
@@ -174,6 +173,8 @@ package struct ScanPlan: Sendable {
             return isSplit && PortHour.interval(at: change).overlaps(times)
         }
     }
+
+    var timesWithLosses: Intervals { incomplete.values.reduce(outages) { $0.union($1) } }
 
     package func lacksDatagrams(of agents: Set<IPAddress>, in times: Range<Int64>) -> Bool {
         overlaps(incomplete, of: agents, times)
@@ -345,25 +346,26 @@ package struct ScanPlan: Sendable {
     /// The gaps in order of time.
     /// - Parameter unreadable: counts as a gap of all shards.
     package func gaps(in interval: Range<Int64>, unreadable: Intervals = Intervals()) -> [HistoryGap] {
-        gaps(in: interval, ofAllShards: outages.union(unreadable))
+        gaps(in: interval, ofAll: outages.union(unreadable), short: incomplete)
     }
 
-    /// The same without the outages: the times for which the history cannot be read.
+    /// The same without outages and shortfalls: the times for which the history cannot be read.
     package func unrecorded(in interval: Range<Int64>, unreadable: Intervals) -> [HistoryGap] {
-        gaps(in: interval, ofAllShards: unreadable)
+        gaps(in: interval, ofAll: unreadable, short: [:])
     }
 
-    private func gaps(in interval: Range<Int64>, ofAllShards common: Intervals) -> [HistoryGap] {
+    private func gaps(in interval: Range<Int64>, ofAll common: Intervals, short: [Int: Intervals]) -> [HistoryGap] {
+        let byShard: [Intervals] = missing.map { shard, times in short[shard]?.union(times) ?? times }
         var changes: [Int64: Int] = [:]
-        for (times, weight) in missing.values.map({ ($0.subtracting(common), 1) }) + [(common, missing.count)] {
+        for (times, weight) in byShard.map({ ($0.subtracting(common), 1) }) + [(common, missing.count)] {
             for range in times.clamped(to: interval).ranges {
                 changes[range.lowerBound, default: 0] += weight
                 changes[range.upperBound, default: 0] -= weight
             }
         }
         var causes = parts.compactMap(\.host.gapCause) + surveys.flatMap(\.survey.gapCauses)
-        let lacking: Intervals = incomplete.values.reduce(into: Intervals()) { $0.formUnion($1) }
-        causes.append(GapCause(times: lacking.intersection(common), reason: Shortfalls.reason))
+        let lacking: Intervals = short.values.reduce(into: Intervals()) { $0.formUnion($1) }
+        causes.append(GapCause(times: lacking, reason: Shortfalls.reason))
         var gaps: [HistoryGap] = []
         var count = 0
         var start: Int64 = 0
