@@ -47,7 +47,8 @@ def logged(node, text):
 
 
 def test_worker_that_lost_its_shards():
-    with clustered(workers=0, options=["--min-workers", 2]) as cluster:
+    # The only owner of a shard is awaited for ten times this long while it receives datagrams.
+    with clustered(workers=0, options=["--min-workers", 2, "--freeze-max", 1]) as cluster:
         front, link = cluster.front, Link(cluster.front.cluster)
         cluster.add_worker("worker-1")
         cluster.add_worker("worker-2", addresses=["--coordinator", f"127.0.0.1:{link.port}"])
@@ -55,7 +56,7 @@ def test_worker_that_lost_its_shards():
         port = start_ingest(cluster)
         link.cut()
         exceed_threshold(port, 1)
-        cluster.wait_map(1)
+        cluster.wait_map(1, 40)
         check("some events are only at the worker that is cut off", len(events(front)) < AGENTS)
         link.heal()
         wait_equal(
