@@ -4,7 +4,7 @@ import Membership
 import Testing
 
 @Suite struct DataPathTests {
-    /// The workers `a` and `b`, with the incarnations 1 and 2, and the ingest node `i`.
+    /// The workers `a`, `b` and so on, with incarnations from 1, and the ingest node `i`.
     private struct Cluster {
         static let ingest: UInt64 = 9
 
@@ -15,14 +15,18 @@ import Testing
         /// The members that do not reach the leader.
         var silent: Set<String> = []
         var isIngestExpected = true, isMapWritable = true
+        /// What the ingest node reports.
+        var short = ShortReport()
+        private let workers: [(name: String, incarnation: UInt64)]
 
-        init() throws {
+        init(workerCount: Int = 2) throws {
+            workers = Array(zip(["a", "b", "c"].prefix(workerCount), 1...))
             try join()
             run(seconds: 2)
         }
 
         mutating func join() throws {
-            for (name, incarnation) in [("a", 1), ("b", 2), ("i", Self.ingest)] {
+            for (name, incarnation) in workers + [("i", Self.ingest)] {
                 let join = Join(
                     role: name == "i" ? .ingest : .worker, name: name, incarnation: incarnation, port: 1, epoch: 0,
                     version: "")
@@ -43,7 +47,8 @@ import Testing
             var heartbeat = Heartbeat()
             heartbeat.epoch = members.map.epoch
             if join.role == .ingest {
-                heartbeat.workerLinks = [1: state(1), 2: state(2)]
+                for worker in workers { heartbeat.workerLinks[worker.incarnation] = state(worker.incarnation) }
+                heartbeat.short = short
             } else if isIngestExpected {
                 heartbeat.ingestLinks = [Self.ingest: IngestLink(name: "i", state: state(join.incarnation))]
                 members.heard(
@@ -118,6 +123,31 @@ import Testing
         let orders = cluster.members.dataPathOrders(now: cluster.now)
         #expect(orders["b"]?.reportedShards == map.shards(of: map.workers[0]).primary)
         #expect(orders["a"]?.ingestNodes[Cluster.ingest]?.state == .cut)
+    }
+
+    @Test func aReplicaReportsEventsForAPrimaryThatIsGone() throws {
+        var cluster = try Cluster()
+        let map = cluster.members.map
+        (cluster.silent, cluster.cut, cluster.isMapWritable) = (["a"], [1], false)
+        cluster.run(seconds: 3)
+        let orders = cluster.members.dataPathOrders(now: cluster.now)
+        #expect(orders["b"]?.reportedShards == map.shards(of: map.workers[0]).primary)
+        (cluster.silent, cluster.cut) = ([], [])
+        cluster.run(seconds: 1)
+        #expect(cluster.members.dataPathOrders(now: cluster.now)["b"]?.reportedShards.isEmpty == true)
+    }
+
+    @Test func anIncompleteReplicaStaysUntilItCanBeRebuilt() throws {
+        var cluster = try Cluster(workerCount: 3)
+        let shard = try #require(cluster.members.map.owners.firstIndex { $0.primary == 0 && $0.replica == 1 })
+        cluster.cut = [3]
+        cluster.run(seconds: 5)
+        cluster.short.lacking = [2: ShardSet([shard])]
+        cluster.run(seconds: 5)
+        #expect(cluster.members.map.owners[shard].replica == 1)
+        cluster.cut = []
+        cluster.run(seconds: 1)
+        #expect(cluster.members.map.owners[shard].incoming == 1)
     }
 
     @Test func aBacklogThatIsLostWithItsIngestNodeIsRebuilt() throws {

@@ -51,6 +51,16 @@ import Testing
         #expect(!members.isFrozen)
     }
 
+    /// An attempt to connect can take more than three seconds, so workers do not find the leader at the same time.
+    @Test func workersThatReturnAMomentApartRetainTheirShards() throws {
+        var members = try Self.cluster(4)
+        let second = 1_000 * Self.millisecond
+        #expect(Self.pass(&members, from: 0, seconds: 10, silent: [1, 2]) == 0)
+        #expect(Self.pass(&members, from: 10 * second, seconds: 6, silent: [2]) == 0)
+        #expect(Self.pass(&members, from: 16 * second, seconds: 3) == 0)
+        #expect(!members.isFrozen)
+    }
+
     /// Who stays away for longer than the limit is replaced by those who live.
     @Test(arguments: [(4, [1, 2]), (5, [0, 2]), (3, [0, 1])]) func thoseWhoStayAwayAreReplaced(count: Int, silent: [Int]) throws {
         var members = try Self.cluster(count)
@@ -91,7 +101,7 @@ import Testing
         if isFailedOneRestarted { try join(5, isRestarted: true, at: 0) }
         _ = Self.pass(&members, from: 0, seconds: 12)
         try join(isFailedOneRestarted ? 6 : 5, at: 12 * second)
-        _ = Self.pass(&members, from: 12 * second, seconds: 5)
+        _ = Self.pass(&members, from: 12 * second, seconds: 10)
         #expect(!members.isFrozen && members.map.workers.count == (isFailedOneRestarted ? 7 : 6))
         #expect(members.map.owners.map(\.lostIn) == map.owners.map(\.lostIn))
     }

@@ -58,12 +58,32 @@ import Testing
         #expect(worker.hear(1) == 0)
     }
 
-    @Test(arguments: ["b", "c"]) func aDeadNodeIsReplaced(by name: String) {
+    @Test(arguments: [("b", 1), ("c", 60)]) func aDeadNodeIsReplaced(by name: String, afterSeconds seconds: Int) {
         var worker = Worker()
         worker.list([1: "a"])
         #expect(worker.hear(1) == 1)
         worker.list([1: "a", 3: name])
-        #expect(worker.hear(1, 3, seconds: 1) == 0)
+        #expect(worker.hear(1, 3, seconds: seconds) == 0)
+    }
+
+    @Test func aRollingUpdateOfOneNodeReplacesNoOther() {
+        var worker = Worker()
+        worker.list([1: "a"])
+        #expect(worker.hear(1) == 1)
+        worker.list([1: "a", 3: "c"])
+        #expect(worker.hear(1, 3, seconds: 30) == 1)
+        worker.roster.stopped(1)
+        worker.list([3: "c"])
+        #expect(worker.hear(3, seconds: 120) == 1)
+    }
+
+    @Test func aNodeIsMissingWhileItsMapIsOutdated() {
+        var worker = Worker()
+        let counts: [Int] = [true, true, true, true, false].map { isOutdated in
+            worker.roster.noteMap(of: 2, isOutdated: isOutdated, now: worker.now)
+            return worker.hear(1, 2, seconds: 1)
+        }
+        #expect(counts == [0, 0, 1, 1, 0], "a new map takes a moment to reach it")
     }
 
     @Test func aNodeThatRestartsOrReturnsReplacesNoOther() {
@@ -73,7 +93,7 @@ import Testing
         #expect(worker.hear(1) == 1)
         worker.roster.stopped(1)
         worker.list([3: "a"])
-        #expect(worker.hear(3) == 1)
+        #expect(worker.hear(3, seconds: 120) == 1)
     }
 
     @Test func aNodeThatIsLostInItsFirstSecondIsMissing() {
@@ -82,7 +102,7 @@ import Testing
         worker.roster.heard(3, now: worker.now)
         worker.list([1: "a", 2: "b", 3: "c", 4: "d"])
         worker.list([1: "a", 2: "b", 4: "d"])
-        #expect(worker.hear(1, 2, 4) == 1)
+        #expect(worker.hear(1, 2, 4, seconds: 120) == 1)
     }
 
     @Test func aNodeThatNeverConnectedIsExpectedWhileItIsListed() {

@@ -89,6 +89,18 @@ private struct NoText: TextSource {
         #expect(completeness.share?.answered == 1)
     }
 
+    @Test func ingestNodesNeedTheMapThatRestartedOrMovedAShard() throws {
+        let workers = (1...2).map { ShardMap.Worker(name: "w\($0)", incarnation: $0, address: "127.0.0.1:\($0)") }
+        var map = ShardMap(epoch: 9, shardCount: 2, replicas: 1, workers: workers)
+        (map.owners[0].primary, map.owners[0].lostIn, map.owners[0].incomingSince) = (0, 3, 5)
+        (map.owners[1].primary, map.owners[1].lostIn) = (1, 7)
+        var ownership = Ownership(incarnation: 1)
+        ownership.adopt(map, try #require(ownership.change(to: map)))
+        #expect(ownership.requiredEpoch == 3)
+        ownership.settle(5)
+        #expect(ownership.requiredEpoch == 5)
+    }
+
     /// A question by the first map may still be under way when the shard is copied back to the worker that gave it away.
     @Test func aShardThatComesBackIsNotClearedBeforeItsNewStateArrives() throws {
         let workers = (1...2).map { ShardMap.Worker(name: "w\($0)", incarnation: $0, address: "127.0.0.1:\($0)") }

@@ -26,7 +26,8 @@ package struct DataPathOrder: Hashable, Sendable {
     /// The running ingest nodes whose datagrams the worker must receive, by incarnation. The states are those that they
     /// report.
     package var ingestNodes: [UInt64: IngestLink] = [:]
-    /// Shards whose events the worker reports as their replica, because their primary lags and the map cannot change.
+    /// Shards whose events the worker reports as their replica, because their primary lags or is gone, and the map
+    /// cannot change.
     package var reportedShards = ShardSet()
 
     package init() {}

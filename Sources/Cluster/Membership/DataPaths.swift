@@ -37,6 +37,9 @@ package struct DataPaths: Sendable {
     /// Replicas that lack a backlog for good.
     private(set) var short = ShortCopies()
 
+    /// Handovers wait until all workers have acknowledged what was sent under older maps.
+    var blocksHandovers: Bool { faults.contains { $0.key.worker != nil && $0.value.isConfirmed } }
+
     func isHeldDown(_ worker: UInt64) -> Bool { holdDownEnds[worker] != nil }
 
     /// - Parameters:

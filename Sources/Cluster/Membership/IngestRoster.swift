@@ -14,8 +14,14 @@ package struct IngestRoster: Sendable {
         /// The number of nodes at that time. If there are more later, one has replaced it.
         var formerCount = 0
         var catchUpEnd: Int64 = .min
+        /// Since when it has used a map under which this worker does not get all datagrams of its shards.
+        var outdatedSince: Int64?
 
         func isSilent(_ now: Int64) -> Bool { now - lastHeard >= IngestRoster.silenceMax }
+
+        func isDelivering(_ now: Int64) -> Bool {
+            !isSilent(now) && now - (outdatedSince ?? now) < IngestRoster.silenceMax
+        }
     }
 
     /// An ingest node announces its time every second, also without traffic.
@@ -24,9 +30,13 @@ package struct IngestRoster: Sendable {
     package static let catchUpTime: Int64 = 2_000_000_000
     /// A node that nobody hears may be dead or cut off. After this time it counts as dead.
     package static let absenceMax: Int64 = 600_000_000_000
+    /// In a rolling update, a new node starts before the one that it replaces stops. Only after this time can it be the
+    /// replacement of a silent node with another name.
+    package static let overlapMax: Int64 = 60_000_000_000
 
     /// By incarnation.
     private var nodes: [UInt64: Node] = [:]
+    private var lastAddition: Int64 = 0
 
     package init() {}
 
@@ -39,6 +49,7 @@ package struct IngestRoster: Sendable {
         for (incarnation, link) in added {
             nodes = nodes.filter { $1.name != link.name || $1.listedState != nil }
             nodes[incarnation] = Node(name: link.name, listedState: link.state, lastHeard: now)
+            lastAddition = now
         }
         let count = expectedCount
         for incarnation in added.keys { nodes[incarnation]?.formerCount = count }
@@ -56,12 +67,19 @@ package struct IngestRoster: Sendable {
         nodes[incarnation] = node
     }
 
+    /// A node that is cut off from the leader gets no new map.
+    package mutating func noteMap(of incarnation: UInt64, isOutdated: Bool, now: Int64) {
+        let since: Int64 = nodes[incarnation]?.outdatedSince ?? now
+        nodes[incarnation]?.outdatedSince = isOutdated ? since : nil
+    }
+
     /// Called when a node has delivered everything, and ends.
     package mutating func stopped(_ incarnation: UInt64) { nodes[incarnation]?.hasStopped = true }
 
     /// Stops expecting the silent nodes that were replaced, or have been absent for too long.
     package mutating func expire(now: Int64) {
         nodes = nodes.filter { $1.listedState != nil || now - $1.lastHeard < Self.absenceMax }
+        guard now - lastAddition >= Self.overlapMax else { return }
         while let latest = nodes.filter({ isReplaced($1, now) }).max(by: { $0.value.lastHeard < $1.value.lastHeard }) {
             nodes[latest.key] = nil
         }
@@ -70,7 +88,7 @@ package struct IngestRoster: Sendable {
     /// For the heartbeat: what this worker observes itself.
     package func links(now: Int64) -> [UInt64: IngestLink] {
         nodes.filter { !$1.hasStopped }.mapValues {
-            IngestLink(name: $0.name, state: $0.isSilent(now) ? .cut : .current)
+            IngestLink(name: $0.name, state: $0.isDelivering(now) ? .current : .cut)
         }
     }
 
@@ -78,7 +96,7 @@ package struct IngestRoster: Sendable {
     package func missingCount(now: Int64) -> Int {
         nodes.values.count { node in
             let isLate = (node.listedState ?? .current) != .current
-            return !node.hasStopped && (isLate || node.isSilent(now) || now < node.catchUpEnd)
+            return !node.hasStopped && (isLate || !node.isDelivering(now) || now < node.catchUpEnd)
         }
     }
 

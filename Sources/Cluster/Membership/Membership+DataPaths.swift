@@ -48,10 +48,11 @@ extension Membership {
     package func dataPathOrders(now: Int64) -> [String: DataPathOrder] {
         let running = runningIngestNodes(now: now)
         let feeds = feeds(now: now)
+        let absent = Set(absentWorkers(now: now).map(\.incarnation))
         var orders: [String: DataPathOrder] = [:]
         for (shard, owners) in map.owners.enumerated() {
             guard let primary = owners.primary, let replica = owners.replica,
-                feeds[primary].lags(behind: feeds[replica])
+                absent.contains(feeds[primary].incarnation) || feeds[primary].lags(behind: feeds[replica])
             else { continue }
             orders[map.workers[replica].name, default: DataPathOrder()].reportedShards.insert(shard)
         }
@@ -111,14 +112,6 @@ extension Membership {
             }
         }
         return unfit
-    }
-
-    /// The shards that have an owner with a faulty link. No handover can finish meanwhile, so they must not give up a
-    /// replica.
-    func shardsWithFaultyLinks(now: Int64) -> ShardSet {
-        let faulty = feeds(now: now).map { $0.confirmedFaults > 0 }
-        guard faulty.contains(true) else { return ShardSet() }
-        return ShardSet(map.owners.indices.filter { map.owners[$0].places.contains { $0.map { faulty[$0] } ?? false } })
     }
 
     /// How well a worker of the map receives datagrams.

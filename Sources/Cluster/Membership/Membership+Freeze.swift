@@ -36,7 +36,8 @@ extension Membership {
         let protectsLastCopies: Bool = min(map.replicas, map.workers.count) > 1 || vanished.count > 1
         let mayStillJoin: Bool = protectsLastCopies && lastHolders.contains { members[$0.name] == nil }
         // Workers also come back one after the other, so the suspicion outlasts its cause.
-        if isCutOff || areTooMany || mayStillJoin || lastHolders.contains(where: { mayBeReturning($0, now) }) {
+        let areReturning: Bool = (isFrozen ? vanished : lastHolders).contains { mayBeReturning($0, now) }
+        if isCutOff || areTooMany || mayStillJoin || areReturning {
             suspicionEnd = now + configuration.silenceMaximum
         }
         guard showsLife || now < suspicionEnd else {

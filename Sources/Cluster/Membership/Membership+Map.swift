@@ -36,7 +36,8 @@ extension Membership {
             inputs.filled.append(.init(epoch: member?.heartbeat.epoch ?? 0, shards: member?.heartbeat.filled ?? ShardSet()))
         }
         let short = shortCopies(now: now)
-        inputs.uneven = short.shards.subtracting(short.lately).subtracting(shardsWithFaultyLinks(now: now))
+        // An incomplete replica is better than none while it cannot be rebuilt.
+        inputs.uneven = dataPaths.blocksHandovers ? ShardSet() : short.shards.subtracting(short.lately)
         inputs.lacking = present.map { short.lacking[$0.incarnation] ?? ShardSet() }
         let unfit = unfitPrimaries(now: now)
         inputs.unfit = present.map { unfit[$0.incarnation] ?? ShardSet() }

@@ -48,6 +48,8 @@ package actor FabricMonitor: PersistentService {
     var tracker: FabricTracker
     /// The shards that contributed to the last evaluation.
     private(set) var share: Completeness.Share?
+    /// The number of ingest nodes whose datagrams it may lack.
+    private var missingIngestNodes = 0
     private var secondsSinceSurvey = Int.max / 2
     var schedule = ReadSchedule()
     /// Whether agents take turns instead of being surveyed together.
@@ -189,6 +191,7 @@ package actor FabricMonitor: PersistentService {
         if let share {
             Completeness.current?.note(
                 answered: share.answered, of: share.all, warming: share.warming, wrongClocks: share.wrongClocks)
+            Completeness.current?.note(missingIngestNodes: missingIngestNodes)
         }
         return report
     }
@@ -225,6 +228,7 @@ package actor FabricMonitor: PersistentService {
         try Task.checkCancellation()
         share = completeness.share
         share?.answered = found?.shardCount ?? 0
+        missingIngestNodes = completeness.missingIngestNodes
         var reading = found?.reading ?? FabricReading(agents: [])
         let devices = reading.agents
         let isComplete = share.map { $0.isComplete && $0.all > 0 } ?? false

@@ -149,10 +149,15 @@ package actor Protector {
         let batch: SampleBatch? = await Completeness.$current.withValue(completeness) {
             try? await queries.gather(query, at: instant)
         }
-        let answered = completeness.share?.answered ?? 0
-        let all = completeness.share?.all ?? 0
-        let isComplete: Bool = batch != nil && all > 0 && answered >= all
-        let problem: String? = isComplete ? nil : "some shards have no worker that responds"
+        let hasAllShards: Bool = batch != nil && completeness.share.map { $0.isComplete && $0.all > 0 } == true
+        let problem: String? =
+            if !hasAllShards {
+                "some shards have no worker that responds"
+            } else if completeness.missingIngestNodes > 0 {
+                "the datagrams of an ingest node do not reach the workers"
+            } else {
+                nil
+            }
         let limit: String? =
             if detector?.isFull == true {
                 "no more than \(Detector.attacksMax) attacks are detected at once"
@@ -165,7 +170,7 @@ package actor Protector {
             logger.warning("DDoS detection is partial", metadata: ["reason": "\(reason)"])
         }
         blindSpot = problem ?? limit
-        return (batch?.samples ?? [], isComplete)
+        return (batch?.samples ?? [], problem == nil)
     }
 
     // MARK: Taking over

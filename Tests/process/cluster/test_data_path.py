@@ -34,6 +34,10 @@ def findings(coordinator):
     return " ".join(finding["summary"] for finding in coordinator.json("/setup/json")["findings"])
 
 
+def protection_warning(coordinator):
+    return coordinator.json("/protection/attacks/json").get("warning", "")
+
+
 def wait_for_datagrams(cluster, name, network):
     def arrive():
         cluster.send(name, datagram(f"10.0.{network}.1", 1, counters_sample(1, 0, 1, generic_interface(1))))
@@ -69,7 +73,8 @@ def test_a_worker_loses_the_ingest_node():
 
 
 def test_an_ingest_node_is_cut_off():
-    with partitionable(workers=1, coordinators=2, ingests=2, options=OPTIONS) as cluster:
+    options = [*OPTIONS, "--protect", "203.0.113.0/24"]
+    with partitionable(workers=1, coordinators=2, ingests=2, options=options) as cluster:
         for number in 1, 2:
             wait_for_datagrams(cluster, f"ingest-{number}", number)
         cluster.isolate("ingest-2")
@@ -79,8 +84,22 @@ def test_an_ingest_node_is_cut_off():
                 refused = coordinator.ask("/agents/json", headers={"Weir-Require": requirement})
                 equal(f"and refuses a {requirement} one", refused.status, 503)
         wait_equal("the status names the node", lambda: cluster.front.status()["missingIngestNodes"], ["ingest-2"], 30)
+        wait_equal("the fabric report is marked", lambda: cluster.front.get("/fabric/problems/json").headers[MARK], "1")
+        wait_until("no attack can end", lambda: "ingest node" in protection_warning(cluster.front))
         cluster.heal()
         wait_equal("the mark ends when it is back", lambda: mark(cluster.front), None, 60)
+
+
+def test_an_ingest_node_misses_a_failover():
+    """It still reaches the surviving worker, but sends the datagrams of the restarted shards to the dead one."""
+    with partitionable(workers=2, ingests=1, options=[*OPTIONS, "--freeze-max", 1]) as cluster:
+        wait_for_datagrams(cluster, "ingest-1", 1)
+        cluster.cut("ingest-1", "coordinator-1")
+        cluster.node("worker-2").kill()
+        cluster.wait_map(1, 60)
+        wait_equal("results are marked", lambda: mark(cluster.front), "1", 30)
+        cluster.heal()
+        wait_equal("until it has the map", lambda: mark(cluster.front), None, 60)
 
 
 def test_stopped_and_replaced_ingest_nodes_leave_no_mark():

@@ -109,7 +109,9 @@ def test_half_stopped():
         wait_until("answers are whole", lambda: front.ask(Asker.PATH, headers=COMPLETE, timeout=30).status == 200, 20)
         load.wait_rounds(1)
         load.traffic.stop()
-        equal("two of four workers are back: nothing has moved", front.status()["shardMap"], before)
+        # A primary that takes long to catch up swaps roles with its replica.
+        holders = [set(owners) for owners in front.status()["shardMap"]]
+        equal("two of four workers are back: nothing has moved", holders, [set(owners) for owners in before])
         check_books("two of four workers are back", front, load.traffic.sent)
 
 

@@ -277,5 +277,7 @@ package actor FabricThresholds {
 
 extension Completeness {
     /// A shard that has lost its state responds, but its agents have no rates yet.
-    fileprivate var hasAllState: Bool { share.map { $0.isComplete && $0.warming == 0 } ?? true }
+    fileprivate var hasAllState: Bool {
+        missingIngestNodes == 0 && share.map { $0.isComplete && $0.warming == 0 } ?? true
+    }
 }

@@ -36,7 +36,12 @@ final class IngestSources: Sendable {
         state.withLock { $0.roster.follow(listed, connected: Set($0.streams.keys), now: monotonicNow) }
     }
 
-    func heard(_ incarnation: UInt64) { state.withLock { $0.roster.heard(incarnation, now: monotonicNow) } }
+    func heard(_ incarnation: UInt64, isMapOutdated: Bool) {
+        state.withLock { state in
+            state.roster.heard(incarnation, now: monotonicNow)
+            state.roster.noteMap(of: incarnation, isOutdated: isMapOutdated, now: monotonicNow)
+        }
+    }
 
     func stopped(_ incarnation: UInt64) { state.withLock { $0.roster.stopped(incarnation) } }
 

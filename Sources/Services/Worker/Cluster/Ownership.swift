@@ -48,6 +48,9 @@ struct Ownership: Sendable {
 
     var epoch: UInt64 { map?.epoch ?? 0 }
 
+    /// Under an older map than this, datagrams of this worker's shards are sent to a former owner, or refused here.
+    var requiredEpoch: UInt64 { complete.shards.reduce(feed.highestFloor) { max($0, map?.owners[$1].lostIn ?? 0) } }
+
     /// The consequences of a map for this worker; nil if the map is not newer.
     func change(to map: ShardMap) -> OwnershipChange? {
         guard map.epoch > epoch else { return nil }

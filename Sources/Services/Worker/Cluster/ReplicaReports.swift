@@ -44,7 +44,7 @@ struct ReplicaReports {
         return due
     }
 
-    /// Removes and returns the reports of shards whose primary lags, and lets later ones pass.
+    /// Removes and returns the reports of shards whose primary lags or is gone, and lets later ones pass.
     mutating func take(reporting shards: ShardSet) -> [[UInt8]] {
         reportedShards = shards
         return take { $0.isFed && shards.contains($0.shard) }

@@ -65,6 +65,7 @@ final class RunningShards: Sendable {
     /// Notified when `epoch` has changed.
     let mapChanges = ChangeSignal()
     var epoch: UInt64 { state.withLock { $0.ownership.epoch } }
+    var requiredEpoch: UInt64 { state.withLock { $0.ownership.requiredEpoch } }
     /// Number of datagrams accepted.
     var datagramCount: UInt64 { state.withLock { $0.datagrams } }
     /// Samples in the statistics of the shards that other workers have counted.
@@ -212,7 +213,7 @@ final class RunningShards: Sendable {
         }
     }
 
-    /// Sets the shards whose reports this worker sends for a primary that lags.
+    /// Sets the shards whose reports this worker sends for a primary that lags or is gone.
     /// - Returns: their retained reports.
     func startReporting(_ shards: ShardSet) -> [[UInt8]] { state.withLock { $0.replicaReports.take(reporting: shards) } }
 
