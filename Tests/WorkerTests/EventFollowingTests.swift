@@ -134,6 +134,13 @@ import Wire
         #expect(Self.ids(log) == [])
     }
 
+    @Test func aQueueThatDoesNotMoveGetsOneTick() async throws {
+        let log = EventLog(eventsMax: 10, flowsMax: 10)
+        let sequencer = try EventSequencer(events: log, follower: Self.follower(log), store: SilentStore(), kept: nil, logger: Self.logger)
+        let first = await sequencer.queueTick(), second = await sequencer.queueTick()
+        #expect(first && !second)
+    }
+
     @Test func numbersAreTakenInBlocks() {
         var numbers = EventNumbers()
         func reserve(_ events: Int64, _ flows: Int64) -> Bool { numbers.reserve(events: events, flows: flows) }

@@ -71,6 +71,8 @@ package final class MemberLink: Sendable {
         var reports = ReportQueue()
         /// Number of the last heartbeat sent on the current stream.
         var beats: UInt64 = 0
+        /// For how long the current order has been running; nil between two orders.
+        var orderSeconds: Int?
         /// Callers that wait until the leader has processed a heartbeat with a number higher than `after`.
         var waiting: [(after: UInt64, continuation: CheckedContinuation<Void, Never>)] = []
 
@@ -282,7 +284,7 @@ package final class MemberLink: Sendable {
             $0.waiting = $0.waiting.map { (0, $0.continuation) }
         }
         wake.yield()
-        let error = await withTaskGroup(of: PeerError?.self) { group in
+        return await withTaskGroup(of: PeerError?.self) { group in
             group.addTask { await self.listen(on: stream, duties, successors) }
             group.addTask {
                 await successors.run(among: self.coordinators, peers: self.peers)
@@ -301,12 +303,29 @@ package final class MemberLink: Sendable {
                 await JobClock.machine.every(.milliseconds(self.configuration.heartbeatMilliseconds)) { wake.yield() }
                 return nil
             }
+            if configuration.join.role == .worker {
+                group.addTask(executorPreference: ReservedExecutor.membership) { await self.waitForStalledOrder() }
+            }
             let first = await group.next() ?? nil
             group.cancelAll()
+            // Here, because the group waits for an order that has stalled.
+            stream.cancel()
             return first ?? PeerError(.cancelled, "join cancelled")
         }
-        stream.cancel()
-        return error
+    }
+
+    /// Changes of definitions and maps wait for every worker that sends heartbeats. So one that cannot apply them leaves until
+    /// it has, and its replicas take over. Counts pauses, so that a suspension of the process does not count.
+    private func waitForStalledOrder() async -> PeerError? {
+        let secondsMax = 30  // The largest topology takes a few seconds.
+        while (try? await Task.sleep(for: .seconds(1))) != nil {
+            state.withLock { if let seconds = $0.orderSeconds { $0.orderSeconds = seconds + 1 } }
+            let seconds: Int = state.withLock { $0.orderSeconds } ?? 0
+            guard seconds > secondsMax else { continue }
+            logger.error("Leaving the cluster until the leader's last change has been applied", metadata: ["seconds": "\(seconds)"])
+            return PeerError(.timeout, "this worker has not applied a change in time")
+        }
+        return nil
     }
 
     private func listen(on stream: MessageStream, _ duties: any MemberDuties, _ successors: SuccessorSearch) async -> PeerError {
@@ -321,7 +340,9 @@ package final class MemberLink: Sendable {
                 case .acting(let isActing): successors.setActive(isActing)
                 case .identity(let identity): peers.identity.update { $0.follow(identity) }
                 case .welcome, .map, .definitions, .settled, .released, .refused, .tenantPorts, .deviceNames, .outbound, .dataPath:
+                    state.withLock { $0.orderSeconds = 0 }
                     await duties.follow(order)
+                    state.withLock { $0.orderSeconds = nil }
                     if case .map(let map) = order { state.withLock { if map.epoch > $0.map?.epoch ?? 0 { $0.map = map } } }
                     progress.notify()
                     beat()

@@ -10,12 +10,15 @@ package protocol DefinitionKeeper: Sendable {
     func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws(StoreError)
     /// Whether it stores the definitions of scripts too, as a cluster store must for the other coordinators.
     var storesScriptDefinitions: Bool { get }
+    /// False on a coordinator that does not lead.
+    var acceptsChanges: Bool { get async }
     /// What could not be loaded, counted by the name of its file or store.
     func damage() async -> [String: Int]
 }
 
 extension DefinitionKeeper {
     package var storesScriptDefinitions: Bool { true }
+    package var acceptsChanges: Bool { get async { true } }
     package func damage() async -> [String: Int] { [:] }
 }
 

@@ -10,23 +10,44 @@ extension DefinitionService {
     private static let stopKinds: [DefinitionKind] = [.protection, .baseline] + MitigationSet.kinds
 
     /// Sets the mode to `watch`, which withdraws all mitigations. Throws `StoreError` when nothing was changed.
-    /// - Returns: why another coordinator may still mitigate; nil if none does.
+    /// - Returns: why another coordinator may still mitigate, and what to do; nil if none does.
     package func stopMitigation() async throws -> String? {
-        let isPending: Bool = try await inTurn { service in
-            guard service.leadsWithoutStore else {
-                try await service.make([.emergencyStop])[0].get()
-                return false
+        switch try await inTurn({ try await $0.stop() }) {
+        case .stored: return nil
+        case .pendingWithoutLeader:
+            return "this coordinator has stopped mitigating, but reaches no leader: repeat the request on the others"
+        case .pendingOnLeader:
+            return await awaitPromises().map {
+                "the leader has stopped mitigating, but \($0): repeat the request there, if it runs"
             }
-            try await service.activateStop()
-            service.pendingStop = service.current.version
-            service.unreplicated.formUnion(Self.stopKinds)
-            return true
         }
-        guard isPending else { return nil }
-        if let refusal = targets.provisionalRefusal() { return refusal }
+    }
+
+    private enum StopResult { case stored, pendingOnLeader, pendingWithoutLeader }
+
+    private func stop() async throws -> StopResult {
+        let isLeader = await store?.acceptsChanges ?? true
+        if isLeader, !leadsWithoutStore {
+            let result = await make([.emergencyStop])[0]
+            // The write may have been the first sign of an outage.
+            if !leadsWithoutStore {
+                try result.get()
+                return .stored
+            }
+        }
+        try await activateStop()
+        pendingStop = current.version
+        guard isLeader else { return .pendingWithoutLeader }
+        unreplicated.formUnion(Self.stopKinds)
+        return .pendingOnLeader
+    }
+
+    /// - Returns: those that are missing.
+    private func awaitPromises() async -> String? {
+        if let missing = targets.missingPromises() { return missing }
         // A promise that is valid after this time is the response to an update with the stop.
         await Task { _ = try? await Task.sleep(for: Self.promiseTime) }.value
-        return try await inTurn { $0.pendingStop == nil ? nil : $0.targets.provisionalRefusal() }
+        return try? await inTurn { $0.pendingStop == nil ? nil : $0.targets.missingPromises() }
     }
 
     /// Takes the leader's `pendingStop` on a follower that cannot read the store.
@@ -37,9 +58,9 @@ extension DefinitionService {
         }
     }
 
-    /// The set with the pending stop, if it is older than that.
+    /// The set with the pending stop, if it is older than that and has no stop of its own.
     func withPendingStop(_ stored: DefinitionSet) throws -> DefinitionSet? {
-        guard let pendingStop, stored.version < pendingStop else { return nil }
+        guard let pendingStop, stored.version < pendingStop, !stored.isEmergencyStopActive else { return nil }
         var set = try Self.stopped(stored)
         set.continueVersions(after: pendingStop, topology: 0)
         return set

@@ -5,7 +5,7 @@ internal import Bytes
 internal import Definitions
 
 extension DefinitionService {
-    /// Call it when `Targets.maySend` has changed.
+    /// Call it when `Targets.maySend` or `Targets.mitigationFence` has changed.
     package func updateOutputs() async {
         try? await inTurn { service in
             let outbound: DefinitionSet = service.outbound(service.current)
@@ -16,5 +16,9 @@ extension DefinitionService {
     }
 
     func outbound(_ set: DefinitionSet) -> DefinitionSet { targets.maySend() ? set : .empty }
-    var outboundPlan: RoutingPlan { targets.maySend() ? plan : RoutingPlan() }
+
+    var outboundPlan: RoutingPlan {
+        guard targets.maySend() else { return RoutingPlan() }
+        return targets.mitigationFence() == nil ? plan : MitigationSet.removed(from: plan)
+    }
 }

@@ -13,6 +13,7 @@ extension DefinitionService {
 
     /// Like `apply`, but a leader without its store makes the change provisionally.
     package func applyMitigation(_ change: DefinitionChange) async throws {
+        if let reason = targets.mitigationFence() { throw StoreError(.system, reason) }
         guard leadsWithoutStore else { return try await apply(change) }
         try await inTurn { service in
             // The store may have returned while this waited for its turn.

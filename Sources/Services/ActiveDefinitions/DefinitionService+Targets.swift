@@ -31,6 +31,10 @@ extension DefinitionService {
         package var leadsWithoutStore: @Sendable () -> Bool = { false }
         /// Why such a leader may not change mitigations; nil if it may.
         package var provisionalRefusal: @Sendable () -> String? = { nil }
+        /// Why another coordinator may lead beside such a leader; nil if none that it knows does.
+        package var missingPromises: @Sendable () -> String? = { nil }
+        /// Why routing gets no mitigations yet; nil if it does. See `updateOutputs`.
+        package var mitigationFence: @Sendable () -> String? = { nil }
         /// Sends the complete set to other nodes, which compile it themselves. nil where there are none.
         package var spread: (@Sendable (DefinitionSet) async -> Void)?
 

@@ -33,7 +33,7 @@ package actor DefinitionService {
     private(set) var programs: FlowPrograms
     private var files: AddressFiles
     let targets: Targets
-    private let store: (any DefinitionKeeper)?
+    let store: (any DefinitionKeeper)?
     private let reservedMetricNames: Set<String>
     private let catalogue: Catalogue
     private let definitionsMax: Int

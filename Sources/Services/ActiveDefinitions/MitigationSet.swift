@@ -1,5 +1,6 @@
 // The rules and routes that DDoS protection has defined, apart from all other definitions.
 
+internal import BGP
 internal import Bytes
 internal import Definitions
 internal import JSON
@@ -43,6 +44,16 @@ package struct MitigationSet: Equatable, Sendable {
     func unlessExpired(at now: Double) -> MitigationSet {
         let hasExpired = definitions.values.contains { ($0.terms?.expires ?? .infinity) <= now }
         return hasExpired ? MitigationSet(of: .empty) : self
+    }
+
+    static func removed(from plan: RoutingPlan) -> RoutingPlan {
+        var result = plan
+        for key in plan.offers.keys {
+            // A key is the kind and the name, with a space between them.
+            let name = key.drop { $0 != " " }.dropFirst()
+            if Mitigation.isOwnName(String(name)) { result.offers[key] = nil }
+        }
+        return result
     }
 
     mutating func remove(_ id: DefinitionID) { definitions[id] = nil }

@@ -172,6 +172,8 @@ package actor ClusterDefinitions: DefinitionKeeper {
 
     package nonisolated func damage() async -> [String: Int] { ["cluster store": skippedCount.load(ordering: .relaxed)] }
 
+    package var acceptsChanges: Bool { get async { term != nil } }
+
     package func keep(_ set: DefinitionSet, kinds: [DefinitionKind]) async throws(StoreError) {
         guard let term else { throw StoreError(.system, "this coordinator is not the leader") }
         let sections = DefinitionSections(set.kept, changed: kinds, previous: term.stored)

@@ -102,12 +102,24 @@ package actor ClusterLeader {
 
     // MARK: Members
 
-    var hasWorkers: Bool { !membership.alive(.worker, now: monotonicNow).isEmpty }
+    var workerCount: Int { membership.alive(.worker, now: monotonicNow).count }
+    var hasWorkers: Bool { workerCount > 0 }
+
+    /// Until when more than half of the map's worker processes count as alive without further heartbeats. A monotonic
+    /// time.
+    var majorityEnd: Int64 {
+        let workers = membership.map.workers
+        let heartbeats: [Int64] = workers.compactMap { worker in
+            membership.members[worker.name].flatMap { $0.join.incarnation == worker.incarnation ? $0.lastSeen : nil }
+        }
+        let deciding = heartbeats.ordered { $0 > $1 }.dropFirst(workers.count / 2).first
+        return deciding.map { $0 + membership.configuration.silenceMaximum } ?? .min
+    }
 
     /// Whether at least half as many workers as the map has send heartbeats to this leader. Restarted ones count too,
     /// although the map cannot list them without the store.
     var isFollowed: Bool {
-        let count = membership.alive(.worker, now: monotonicNow).count
+        let count = workerCount
         return count > 0 && count * 2 >= membership.map.workers.count
     }
 

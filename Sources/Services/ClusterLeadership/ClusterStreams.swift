@@ -34,6 +34,7 @@ package struct ClusterStreams: StreamAcceptor {
         if stream.path == ClusterPath.member { await node.noteJoinRequest(of: try stream.peer) }
         let needsLease = [ClusterPath.events, LossReport.path].contains(stream.path)
         guard let leader = needsLease ? await node.leader : await node.monitoringLeader else {
+            if await node.storelessStandby != nil { stream.addResponseHeaders([ProbeResult.storeLossField: "true"]) }
             throw referral(to: await node.confirmedLeader, on: stream)
         }
         if stream.path == StandbyUpdate.path { return try await node.serveStandby(on: stream, as: leader) }

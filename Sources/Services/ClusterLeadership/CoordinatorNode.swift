@@ -19,7 +19,7 @@ internal import Transport
 internal import Wire
 
 package actor CoordinatorNode {
-    private let configuration: Configuration
+    let configuration: Configuration
     let store: ReservingStore
     let definitions: DefinitionService
     let keptDefinitions: ClusterDefinitions
@@ -27,7 +27,7 @@ package actor CoordinatorNode {
     private let follower: EventFollower
     let view: ClusterView
     let peers: PeerDialer
-    private let registry: ClusterRegistry
+    let registry: ClusterRegistry
     let logger: Logger
     private var role = Role.none
     private(set) var termCount = 0
@@ -82,7 +82,7 @@ package actor CoordinatorNode {
             shardCount: configuration.layout.registeredShardCount)
         registry = ClusterRegistry(
             registration, adopting: configuration.adoptedID, store: store.usingReserve, outbound: configuration.outbound,
-            roster: view.roster, peers: peers, logger: logger)
+            roster: view.roster, fence: view.mandate.fence, peers: peers, logger: logger)
     }
 
     nonisolated var roster: CoordinatorRoster { view.roster }
@@ -130,6 +130,7 @@ package actor CoordinatorNode {
 
     /// Takes part in the cluster until the task is cancelled.
     package func run() async throws(RegistrationRefusal) {
+        async let _: Void = advertiseMitigationsOncePermitted()
         let refusal = await withTaskGroup(of: RegistrationRefusal?.self) { [registry, store] group in
             group.addTask {
                 await self.takePartInElections()
@@ -213,13 +214,13 @@ package actor CoordinatorNode {
             let sequencer = try EventSequencer(
                 events: events, follower: follower, store: store.usingReserve,
                 kept: try await store.read(EventNumbers.key), mandate: mandate, logger: logger)
-            if await sequencer.isBehind(), !hasYielded {
+            if await sequencer.isBehind(), !hasYielded, await !haveOthersLostStore() {
                 hasYielded = true
                 logger.notice("Deferring leader election: another coordinator may have newer events")
                 return false
             }
             let identity = TermIdentity(registry: registry, peers: peers, sequencer: sequencer)
-            if identity.isColdStart { await announceTakeover() }
+            await mandate.fence.waitForProbe()
             let stored: StoredValue? = try await store.read(ClusterLeader.mapKey)
             let map: ShardMap? = try stored.map { try ShardMap(wireBytes: $0.bytes) } ?? view.newestMap
             let (membership, terms) = configuration.resolved(stored: map)
@@ -252,6 +253,7 @@ package actor CoordinatorNode {
                     group.addTask { await keptDefinitions.maintain { view.storeStatus = $0 } }
                     group.addTask { await registry.expireFailedCoordinators() }
                     group.addTask { await registry.recordReplicas(in: view) }
+                    group.addTask { await self.openFences(as: leader, workerCount: map?.workers.count ?? 0) }
                     await group.next()
                     group.cancelAll()
                 }
@@ -335,6 +337,7 @@ package actor CoordinatorNode {
                     }
                 }
                 group.addTask {
+                    await view.mandate.fence.waitForProbe()
                     await keptDefinitions.follow { document in
                         if let document { try await definitions.adopt(document) }
                         await self.noteInformed()

@@ -36,6 +36,8 @@ actor EventSequencer {
     private var wholeGeneration: UInt64?
     /// Whether this leader has started from 0, because nothing indicated an earlier one.
     private nonisolated let isFirst: Atomic<Bool>
+    /// Nothing leaves the queue during an outage of the store, so it gets one tick at a time.
+    private var isTickQueued = false
     private var tails: [EventTail] = []
     /// How often followers have stopped responding.
     private(set) var followerLosses = 0
@@ -100,8 +102,8 @@ actor EventSequencer {
 
     /// Processes the queue until the task is cancelled.
     func run() async {
-        let ticking = Task { [feed] in
-            await JobClock.machine.every(.milliseconds(EventSequencer.tickMilliseconds)) { feed.yield(.tick) }
+        let ticking = Task {
+            await JobClock.machine.every(.milliseconds(EventSequencer.tickMilliseconds)) { queueTick() }
         }
         // From now on the followers of an earlier leader no longer count as complete.
         wholeGeneration = follower.wholeGeneration
@@ -129,6 +131,14 @@ actor EventSequencer {
         Task { [items] in for await case .follower(let tail) in items { tail.close() } }
     }
 
+    /// - Returns: false if the previous one is still waiting.
+    @discardableResult func queueTick() -> Bool {
+        guard !isTickQueued else { return false }
+        isTickQueued = true
+        feed.yield(.tick)
+        return true
+    }
+
     private func handle(_ item: Item) async {
         switch item {
         case .report(let outbox, let taken): if await publish(outbox) { taken() }
@@ -136,7 +146,9 @@ actor EventSequencer {
             _ = await deliver(.time(time))
             heard()
         case .follower(let tail): await attach(tail)
-        case .tick: _ = await deliver(whole)
+        case .tick:
+            isTickQueued = false
+            _ = await deliver(whole)
         case .earlierLeaders:
             events.skipUsedNumbers(reserved: numbers)
             _ = await deliver(whole)

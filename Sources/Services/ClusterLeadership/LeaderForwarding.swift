@@ -47,8 +47,11 @@ package struct LeaderForwarding: Sendable {
             if await node?.monitoringLeader != nil { return nil }
             client = await node?.storelessStandby?.leader
         }
+        // An operator can always withdraw the mitigations that this coordinator advertises.
+        let isLocalStop = isInformed && Self.isEmergencyStop(route, method: request.method)
+        let failsWithoutLeader = isLeaderRequired && !isLocalStop
         guard let client else {
-            guard isLeaderRequired else { return nil }
+            guard failsWithoutLeader else { return nil }
             // Monitoring of the cluster reports its leader, and having none is a valid result.
             return route.hasPrefix("/prometheus/cluster/") ? nil : leaderlessResponse(route, election.absence())
         }
@@ -67,19 +70,23 @@ package struct LeaderForwarding: Sendable {
             if request.method != "GET" { await node?.catchUp(with: answer.definitionsVersion) }
             return isDownload ? ForwardedDownload.response(beginningWith: answer, on: stream) : answer.response
         } catch {
-            return isLeaderRequired ? leaderlessResponse(route, election.absence(forwardingError: "\(error)")) : nil
+            return failsWithoutLeader ? leaderlessResponse(route, election.absence(forwardingError: "\(error)")) : nil
         }
     }
 
     /// Whether a leader serves a request without its store: the results of monitoring, and the emergency stop.
     static func isMonitoring(_ path: String, method: String) -> Bool {
-        if method == "DELETE" { return ["/protection/mitigations/json", "/protection/measures/json"].contains(path) }
+        if isEmergencyStop(path, method: method) { return true }
         let prefixes = [
             "/incidents/", "/alerts/", "/fabric/", "/prometheus/fabric/", "/inventory/", "/topology/discovered/",
             "/jobs/", "/job/", "/prometheus/jobs/", "/protection/attacks", "/protection/measures",
             "/protection/mitigations", "/prometheus/protection/",
         ]
         return method == "GET" && prefixes.contains(where: path.hasPrefix)
+    }
+
+    private static func isEmergencyStop(_ path: String, method: String) -> Bool {
+        method == "DELETE" && ["/protection/mitigations/json", "/protection/measures/json"].contains(path)
     }
 
     /// A request that reads dated facts or names has one of these in its URL.

@@ -53,6 +53,8 @@ package final class ScanThreads: Sendable {
         jobSlot.signal()
     }
 
+    package var isDiskStalled: Bool { disk.isStalled }
+
     /// Lends idle cores to running scans.
     /// - Parameter measure: runs the work of each further thread.
     package func parallelism(measure: @escaping @Sendable (() -> Void) -> Void) -> ScanParallelism {

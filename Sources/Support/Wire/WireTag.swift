@@ -6,6 +6,7 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     // Counting rules are stored with these.
     case transitPorts = 167
     case hasAddressTranslation = 168
-    // The record of a cluster is stored with this.
+    // The record of a cluster is stored with these.
     case hasHadReplicas = 169
+    case hasSilentCoordinator = 170
 }

@@ -1,5 +1,6 @@
 """Coordinators that lose the store or the workers: monitoring continues, and the lead goes where it is of use."""
 
+import contextlib
 import json
 import shutil
 import subprocess
@@ -11,8 +12,9 @@ from protection.support import ALLOW_LIST, BGP, policy
 from weirtest import check, equal, figure, wait_equal, wait_until, weir
 from weirtest.clusters import Etcd, clustered
 from weirtest.floods import Flood, border
-from weirtest.partitions import partitionable
+from weirtest.partitions import COORDINATOR_PORT, SFLOW_PORT, partitionable
 from weirtest.ports import free_port
+from weirtest.tables import Peer
 
 pytestmark = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
 
@@ -173,6 +175,79 @@ def test_a_new_coordinator_ends_provisional_mitigations(directory):
             wait_targets("has returned to the stored rules", [leader, standby], [])
 
 
+class Listener(Peer):
+    """A router that stores what it receives."""
+
+    def _listen(self):
+        with contextlib.suppress(OSError):
+            while data := self.socket.recv(65536):
+                self.said += data
+
+    def has_received(self, host):
+        """Whether it has received a rule with the destination 192.0.2.`host`/32."""
+        return bytes([1, 32, 192, 0, 2, host]) in self.said
+
+
+def test_a_new_coordinator_that_reaches_only_the_store():
+    with partitionable(workers=0, options=[*SMALL, *BGP, "--http-hostname", "127.0.0.1"]) as cluster:
+        leader = cluster.front
+        address = f"{cluster.network.host('newcomer').address}:{COORDINATOR_PORT}"
+        cluster.add_worker("worker-1", addresses=[*cluster.addresses, "--coordinator", address])
+        cluster.wait_map(1)
+        ingest = cluster.add_ingest("ingest-1", *ALLOW_LIST)
+        put(leader, "/protection/json", **policy(hold=60))
+        put(leader, "/bgp/neighbor/router/json", **{"address": "127.0.0.2", "as": 65001, "localAs": 65000})
+        put(leader, "/bgp/flow/own/json", match={"destination": "192.0.2.99/32"}, then={"traffic-rate": "0"})
+        with contextlib.ExitStack() as stack:
+            with ingest.host.entered():
+                edge = stack.enter_context(border(SFLOW_PORT, Flood("ntp", "192.0.2.7", 500_000)))
+            wait_targets("mitigates", [leader], ["192.0.2.7", "own"])
+            cluster.cut(leader.name, "etcd")
+            wait_equal("the leader has no store", lambda: monitored_by(leader), leader.name, 30)
+            edge.flows.append(Flood("ntp", "192.0.2.8", 500_000))
+            wait_targets("mitigates without the store", [leader], ["192.0.2.7", "192.0.2.8", "own"])
+
+            cluster.cut("newcomer", leader.name)
+            cluster.cut("newcomer", "worker-1")
+            newcomer = cluster.add_coordinator("newcomer")
+            wait_until("the new coordinator leads", lambda: newcomer.leads, 40)
+            with newcomer.host.entered():
+                router = Listener(int(newcomer.ready["bgp"]), 65001, "127.0.0.2", flowspec=True)
+            with contextlib.closing(router):
+                wait_until("it advertises the operator's rule", lambda: router.has_received(99), 30)
+                check("but no mitigation", not router.has_received(7))
+                wait_targets("still mitigates", [leader], ["192.0.2.7", "192.0.2.8", "own"])
+
+                # Only the worker's absence can tell the acting leader.
+                cluster.cut(leader.name, "worker-1")
+                cluster.heal("newcomer", "worker-1")
+                wait_until("with the worker it advertises the mitigation", lambda: router.has_received(7), 60)
+                equal("the other's rules by then", targets(leader.json("/bgp/flow/json")), ["192.0.2.7", "own"])
+
+
+@pytest.mark.parametrize("survivor", ["leader", "standby"])
+def test_emergency_stop_on_the_last_node(directory, survivor):
+    options = [*SMALL, *BGP, "--http-hostname", "127.0.0.1"]
+    with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, options=options, store=etcd.store) as cluster:
+        ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0", *ALLOW_LIST)
+        put(cluster.front, "/protection/json", **policy(hold=60))
+        with border(int(ingest.ready["sflow"]), Flood("ntp", "192.0.2.7", 500_000)):
+            leader, standby = roles(cluster)
+            wait_targets("mitigates", [leader, standby], ["192.0.2.7"])
+            lose_store(etcd, leader, standby)
+            node = leader if survivor == "leader" else standby
+            for other in cluster.nodes():
+                if other is not node:
+                    other.kill()
+        wait_equal("nobody monitors", lambda: node.ask("/incidents/json").status, 503, 30)
+        response = emergency_stop(node)
+        equal("the stop cannot be confirmed", response.status, 503)
+        check("but is active here", "has stopped mitigating" in response.text, response.text)
+        equal("the rules", targets(node.json("/bgp/flow/json")), [])
+        etcd.start()
+        wait_until("the stop is stored", lambda: b'"watch"' in stored_definitions(etcd), 40)
+
+
 def test_an_attack_ends_without_the_store_and_the_standby(directory):
     options = [*SMALL, *BGP, "--http-hostname", "127.0.0.1"]
     with Etcd(directory) as etcd, clustered(workers=1, coordinators=2, options=options, store=etcd.store) as cluster:
@@ -234,5 +309,8 @@ def test_the_leader_restarts_while_the_standby_has_no_store():
         leader = cluster.restart(leader.name)
         wait_until("the leader has complete results", lambda: is_complete(leader), 40)
         figure("from the restart to complete results, s", f"{time.monotonic() - start:.1f}")
+        check(
+            "it has not waited for the standby", not any("Deferring" in line for line in leader.errors), leader.errors
+        )
         wait_equal("the workers have joined it", lambda: workers_up(leader), ["worker-1", "worker-2"], 30)
         wait_until("the standby has complete results too", lambda: is_complete(standby), 30)

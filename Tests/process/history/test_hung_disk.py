@@ -1,7 +1,9 @@
 """A disk that hangs or is read-only: queries read a replica or state the gap, and the fault is reported."""
 
+import contextlib
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from weirtest import *
 from weirtest.clusters import Node, clustered
 from weirtest.disks import FaultyDisk
@@ -38,9 +40,11 @@ def test_queries_read_the_replica(directory):
         wait_equal("all is stored", read, sender.expected)
 
         disk.hang()
-        with ThreadPoolExecutor(4) as clients:
-            equal("queries in progress", list(clients.map(read, range(4))), [sender.expected] * 4)
-        equal("more queries than there are slots", [read() for _ in range(12)], [sender.expected] * 12)
+        with ThreadPoolExecutor(12) as clients:
+            equal(
+                "more queries at once than there are slots", list(clients.map(read, range(12))), [sender.expected] * 12
+            )
+        equal("later queries", [read() for _ in range(12)], [sender.expected] * 12)
         wait_equal("the fault is reported", lambda: storage_is_up(cluster.front), {"disk": False}, 30)
         error = cluster.front.json("/history/json")["diskError"]
         equal("with its cause", error, f"the disk of {directory / 'worker-1'} does not respond")
@@ -67,6 +71,29 @@ def test_a_single_server_states_the_gap(directory):
         disk.repair()
         wait_equal("nothing is lost", lambda: totals(server, "value=frames&from=0"), {"": 101_000})
         wait_equal("nothing counts as damaged", lambda: server.json("/history/json").get("diskError"), None)
+
+
+@pytest.mark.parametrize("role", ["serve", "worker"])
+def test_a_process_stops(directory, role):
+    disk = FaultyDisk(directory / "history")
+    options = ["--history-dir", disk.directory]
+    with serving("--sflow-port", "0", *options) as server:
+        send(server, 1, 100)
+        equal("a clean stop", server.terminate(), 0)
+    with contextlib.ExitStack() as stack:
+        if role == "serve":
+            process = front = stack.enter_context(serving("--sflow-port", "0", *options, env=disk.environment))
+        else:
+            cluster = stack.enter_context(clustered(workers=0, options=["--shards", 16]))
+            cluster.workers.append(Node("worker", *cluster.addresses, *options, env=disk.environment))
+            cluster.wait_map(1)
+            process, front = cluster.workers[0], cluster.front
+        disk.hang()
+        front.ask("/history/flows/ALL/json?value=frames&from=0")
+        equal("the exit status", process.terminate(60), 1)
+        wait_until(
+            "it says why", lambda: any("disk does not respond" in line and "Exiting" in line for line in process.errors)
+        )
 
 
 def test_a_read_only_volume_is_reported(directory):

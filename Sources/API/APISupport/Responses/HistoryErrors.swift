@@ -18,10 +18,25 @@ extension Route {
     }
 }
 
+/// Longer than queries occupy their slots on a disk that hangs.
+private let slotWaitMax = Duration.seconds(6)
+private let slotPollInterval = Duration.milliseconds(250)
+
+private func repeatingWhileBusy<Result>(_ body: () async throws -> Result) async throws -> Result {
+    let deadline = ContinuousClock.now + slotWaitMax
+    while true {
+        do { return try await body() } catch HistoryError.busy {
+            guard .now < deadline else { throw HistoryError.busy }
+        }
+        try await Task.sleep(for: slotPollInterval)
+    }
+}
+
 /// Runs a query of the history, and converts its errors to responses.
+/// - Parameter body: may run again while the history is busy.
 package func readingHistory<Result>(_ body: () async throws -> Result) async throws -> Result {
     do {
-        return try await body()
+        return try await repeatingWhileBusy(body)
     } catch let error as QueryError {
         throw HTTPProblem.badRequest(error.message)
     } catch HistoryError.disabled {

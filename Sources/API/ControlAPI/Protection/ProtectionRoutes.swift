@@ -131,10 +131,7 @@ package enum ProtectionRoutes {
             state: { _ in service.active.audited(.protection, name: "") }
         ) { _ in
             do {
-                if let reason = try await service.stopMitigation() {
-                    throw HTTPProblem(
-                        503, "the leader has stopped mitigating, but \(reason): repeat the request there, if it runs")
-                }
+                if let reason = try await service.stopMitigation() { throw HTTPProblem(503, reason) }
             } catch let error as StoreError {
                 throw HTTPProblem(notKept: error)
             }

@@ -15,6 +15,8 @@ actor LeaderCheck {
 
     /// Longer than a failover takes. A coordinator that still has no leader by then may have lost its store for good.
     private static let leaderlessTimeMax = Duration.seconds(15)
+    /// A standby without the store looks for a leader five times per second.
+    private static let confirmationTime = Duration.milliseconds(500), confirmationPause = Duration.milliseconds(50)
 
     init(coordinators: [PeerAddress], adoptedID: ClusterID?, peers: PeerDialer) {
         self.coordinators = coordinators
@@ -32,12 +34,14 @@ actor LeaderCheck {
         let witnesses = await witnesses(for: own)
         let objectors = witnesses.filter { !$0.node.cluster.sharesLeader(with: leader.cluster) }
         // One that has lost the store can still prove that this leader has it registered.
-        for objector in objectors where !objector.hasLeader && !own.tokens.isEmpty {
-            Task { [peers] in await OtherLeaderNotice.send(address, to: objector.address, peers: peers) }
+        let leaderless = own.tokens.isEmpty ? [] : objectors.filter { !$0.hasLeader }.map(\.address)
+        for objector in leaderless {
+            Task { [peers] in await OtherLeaderNotice.send(address, to: objector, peers: peers) }
         }
         // For a member without tokens, the leader is one of the witnesses, so agreement proves nothing.
         let isConfirmed = !own.tokens.isEmpty && objectors.count < witnesses.count
         guard !isConfirmed, let objector = objectors.first else { return nil }
+        if firstObjection == nil, await awaitConfirmation(of: leader, by: leaderless) { return nil }
         let start = firstObjection ?? .now
         firstObjection = start
         let isOverdue = start.duration(to: .now) > Self.leaderlessTimeMax
@@ -47,6 +51,18 @@ actor LeaderCheck {
     }
 
     func joined() { firstObjection = nil }
+
+    /// Waits a moment for one of these witnesses to follow the leader, which is quicker than another attempt to join.
+    private func awaitConfirmation(of leader: NodeIdentity, by witnesses: [PeerAddress]) async -> Bool {
+        let deadline = ContinuousClock.now + Self.confirmationTime
+        while !witnesses.isEmpty, .now < deadline, (try? await Task.sleep(for: Self.confirmationPause)) != nil {
+            for case .node(let node, _) in await peers.probe(witnesses) {
+                let isOwn = peers.identity.cluster.sharesLeader(with: node.cluster)
+                if isOwn, node.cluster.sharesLeader(with: leader.cluster) { return true }
+            }
+        }
+        return false
+    }
 
     /// The configured coordinators that belong to the member's cluster, as far as it can tell.
     private func witnesses(for own: ClusterIdentity) async -> [Witness] {

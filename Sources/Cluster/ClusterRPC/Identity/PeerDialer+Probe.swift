@@ -10,6 +10,9 @@ package enum ProbeResult: Sendable {
     /// `hasLeader`: whether it is a coordinator that leads or has been admitted by a leader.
     case node(NodeIdentity, hasLeader: Bool)
 
+    /// A header field in the refusals of a standby without the store.
+    package static let storeLossField = "weir-store-lost"
+
     /// Whether the process with this incarnation may be the one that has responded.
     package func mayBe(_ incarnation: UInt64) -> Bool {
         switch self {
@@ -33,12 +36,25 @@ extension PeerDialer {
         }
     }
 
-    private func probe(_ address: PeerAddress) async -> ProbeResult {
+    /// Whether a coordinator responds that it has lost the store.
+    package func probeStoreLoss(at address: PeerAddress) async -> Bool {
+        do throws(PeerError) {
+            _ = try await identifyLeader(at: address)
+            return false
+        } catch {
+            return error.headers[ProbeResult.storeLossField] != nil
+        }
+    }
+
+    private func identifyLeader(at address: PeerAddress) async throws(PeerError) -> NodeIdentity {
         let client = client(to: PeerTarget(address), timeoutSeconds: Self.probeTimeout / .seconds(1))
         defer { Task { await client.close() } }
+        return try await client.open(ClusterPath.member).peer
+    }
+
+    private func probe(_ address: PeerAddress) async -> ProbeResult {
         do throws(PeerError) {
-            let stream = try await client.open(ClusterPath.member)
-            return .node(try stream.peer, hasLeader: true)
+            return .node(try await identifyLeader(at: address), hasLeader: true)
         } catch {
             if let node = error.headers.sender {
                 return .node(node, hasLeader: error.status == ClusterPath.notLeadingStatus)

@@ -22,6 +22,8 @@ struct ClusterRecord: Hashable, Sendable {
     var coordinators: [Coordinator] = []
     /// Until then the cluster has had a single worker, and lacks nothing.
     var hasHadReplicas: Bool = false
+    /// Set by a new process whose probe a registered coordinator has not responded to; see `MitigationFence`.
+    var hasSilentCoordinator = false
 
     init() {}
 
@@ -51,12 +53,14 @@ extension ClusterRecord: WireCodable {
         writer.write(id)
         writer.write(coordinators)
         writer.write(flag: hasHadReplicas, tag: .hasHadReplicas)
+        writer.write(flag: hasSilentCoordinator, tag: .hasSilentCoordinator)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         id = try reader.value()
         coordinators = try reader.value()
         hasHadReplicas = try reader.flag(tag: .hasHadReplicas)
+        hasSilentCoordinator = try reader.flag(tag: .hasSilentCoordinator)
         guard coordinators.count <= Self.coordinatorsMax else { throw reader.fault(.badValue) }
     }
 }

@@ -21,6 +21,7 @@ actor ClusterRegistry {
     private let store: any ClusterStore
     private let outbound: OutboundGate
     private let roster: CoordinatorRoster
+    private let fence: MitigationFence
     private let peers: PeerDialer
     private let logger: Logger
     private var hasCheckedShards = false
@@ -35,13 +36,14 @@ actor ClusterRegistry {
 
     init(
         _ own: ClusterRecord.Coordinator, adopting adoptedID: ClusterID?, store: any ClusterStore,
-        outbound: OutboundGate, roster: CoordinatorRoster, peers: PeerDialer, logger: Logger
+        outbound: OutboundGate, roster: CoordinatorRoster, fence: MitigationFence, peers: PeerDialer, logger: Logger
     ) {
         self.outbound = outbound
         self.own = own
         self.adoptedID = adoptedID
         self.store = store
         self.roster = roster
+        self.fence = fence
         self.peers = peers
         self.logger = logger
     }
@@ -52,15 +54,24 @@ actor ClusterRegistry {
     func run() async throws(RegistrationRefusal) {
         try await registerEventually()
         async let _: Void = followPromotion()
-        await replaceFailedCoordinator(ofAnyName: true)
+        await announceStart()
         for await case .value(let stored) in store.watch(ClusterRecord.key) {
             if let record = try? ClusterRecord(stored), (try? registering(in: record)) == record {
                 adopt(record)
+                fence.note(record)
             } else {
                 try await registerEventually()
                 // A store that was restored meanwhile lists an earlier process of this coordinator.
-                await replaceFailedCoordinator(ofAnyName: false)
+                _ = try? await probeOthers(isStart: false)
             }
+        }
+    }
+
+    /// An acting leader learns of this process by its probe.
+    private func announceStart() async {
+        while !Task.isCancelled {
+            if let record = try? await probeOthers(isStart: true) { return fence.note(record) }
+            await JobClock.machine.sleep(Self.retryPause)
         }
     }
 
@@ -154,10 +165,13 @@ actor ClusterRegistry {
         }
         while !Task.isCancelled {
             guard await view.mapChanges.wait(atMost: Self.expiryInterval, until: { isDue() }) else { continue }
-            try? await change { $0.hasHadReplicas = true }
+            _ = try? await change { $0.hasHadReplicas = true }
             await JobClock.machine.sleep(Self.retryPause)
         }
     }
+
+    /// Opens the fences of all coordinators. The caller must know that no acting leader has provisional mitigations.
+    func dismissSilentCoordinators() async throws { try await change { $0.hasSilentCoordinator = false } }
 
     func isRegistered(_ coordinator: NodeIdentity) async -> Bool {
         if roster.record.contains(coordinator.incarnation) { return true }
@@ -170,7 +184,7 @@ actor ClusterRegistry {
     func expireFailedCoordinators() async {
         await JobClock.machine.every(Self.expiryInterval) {
             for incarnation in roster.incarnations(silentFor: Self.failedRetention) {
-                try? await change { $0.remove(incarnation) }
+                _ = try? await change { $0.remove(incarnation) }
             }
         }
     }
@@ -179,16 +193,19 @@ actor ClusterRegistry {
 
     /// A new process takes the place of one that has failed, also under another name, as a pod does. One that was only
     /// unreachable registers again.
-    private func replaceFailedCoordinator(ofAnyName: Bool) async {
+    private func probeOthers(isStart: Bool) async throws -> ClusterRecord {
         let others = roster.record.coordinators.filter { $0.incarnation != own.incarnation }
         let addressed = others.compactMap { other in PeerAddress(other.candidate.address).map { (other, $0) } }
         let results = await peers.probe(addressed.map(\.1))
         let failed = zip(addressed.map(\.0), results).filter { !$1.mayBe($0.incarnation) }.map(\.0)
-        try? await change { record in
+        let hasSilentOne = results.contains { if case .node = $0 { false } else { true } }
+        return try await change { record in
+            // In the same write, because later processes no longer find the one that is replaced.
+            if isStart, hasSilentOne { record.hasSilentCoordinator = true }
             // Two processes that start together must not replace the same one.
             let remaining = failed.filter { record.contains($0.incarnation) }
             let namesakes = remaining.filter { $0.candidate.name == own.candidate.name }
-            for replaced in namesakes.isEmpty && ofAnyName ? Array(remaining.prefix(1)) : namesakes {
+            for replaced in namesakes.isEmpty && isStart ? Array(remaining.prefix(1)) : namesakes {
                 record.remove(replaced.incarnation)
             }
         }
@@ -196,10 +213,13 @@ actor ClusterRegistry {
 
     // MARK: The store
 
-    private func change(_ edit: (inout ClusterRecord) throws -> Void) async throws {
+    @discardableResult
+    private func change(_ edit: (inout ClusterRecord) throws -> Void) async throws -> ClusterRecord {
         // A coordinator registers before it leads, so this precedes all its writes as the leader, too.
         try await store.checkFormat()
-        for attempt in 1...Self.writeAttemptsMax {
+        var attempt = 0
+        while true {
+            attempt += 1
             let stored = try await store.read(ClusterRecord.key)
             let before = try ClusterRecord(stored)
             var record = before
@@ -212,7 +232,8 @@ actor ClusterRegistry {
                 if record != before {
                     _ = try await store.write(ClusterRecord.key, record.encoded(.tagged), expecting: stored?.revision)
                 }
-                return adopt(record)
+                adopt(record)
+                return record
             } catch {
                 guard error.reason == .conflict, attempt < Self.writeAttemptsMax else { throw error }
             }

@@ -32,13 +32,13 @@ extension CoordinatorNode {
     var monitoringLeader: ClusterLeader? { mandate.mayMonitor ? termLeader : nil }
 
     func beginActing(as leader: ClusterLeader) {
-        mandate.beginActing()
+        mandate.beginActing(with: roster.record)
         view.election.noteMonitoring(by: view.name)
         acting?.cancel()
         acting = Task {
             await withTaskGroup(of: Void.self) { group in
                 group.addTask { await self.checkMandate(of: leader) }
-                group.addTask { await self.revertUnconfirmedMitigations() }
+                group.addTask { await self.revertUnconfirmedMitigations(of: leader) }
                 group.addTask { await self.view.election.findCause(in: self.store, reading: ClusterLeader.mapKey) }
             }
         }
@@ -73,15 +73,11 @@ extension CoordinatorNode {
         if let address { await storelessStandby?.noteLeader(at: address) }
     }
 
-    /// Called before the takeover of a process that has never had a leader. An acting leader has no promise from it,
-    /// and learns of it by this probe.
-    func announceTakeover() async { _ = await peers.probe(otherCoordinators) }
-
-    /// Only a coordinator that has read the store knows this one's address. It takes over after the response.
+    /// Only a coordinator that has read the store knows this one's address. Its fence opens after the response.
     func noteProbe(by coordinator: NodeIdentity) async {
-        guard mandate.isActing, !roster.record.contains(coordinator.incarnation) else { return }
-        mandate.noteNewcomer(coordinator.name)
-        await definitions.revertMitigations()
+        guard !roster.record.contains(coordinator.incarnation) else { return }
+        mandate.noteUnknownProbe(by: coordinator.name, incarnation: coordinator.incarnation)
+        if mandate.isActing { await definitions.revertMitigations() }
     }
 
     private var otherCoordinators: [PeerAddress] { roster.others.compactMap { PeerAddress($0.candidate.address) } }
@@ -99,7 +95,7 @@ extension CoordinatorNode {
             guard !Task.isCancelled else { return }
             if let successor { return stopActing(because: "\(successor) has another leader") }
             if isFollowed { lastFollowed = start }
-            let hasPromises = view.provisionalRefusal == nil
+            let hasPromises = view.missingPromises == nil
             guard start - lastFollowed <= (hasPromises ? Self.promisedWorkerTimeout : Self.workerTimeout) else {
                 return stopActing(because: "fewer than half of the workers follow it")
             }
@@ -108,8 +104,10 @@ extension CoordinatorNode {
         }
     }
 
-    private func revertUnconfirmedMitigations() async {
+    private func revertUnconfirmedMitigations(of leader: ClusterLeader) async {
+        mandate.noteMajority(until: await leader.majorityEnd)
         await JobClock.machine.every(Self.checkInterval) {
+            mandate.noteMajority(until: await leader.majorityEnd)
             // A term that resumes cancels this task before it drops the promises.
             if view.provisionalRefusal != nil, !Task.isCancelled { await definitions.revertMitigations() }
         }
@@ -122,6 +120,15 @@ extension CoordinatorNode {
     }
 
     // MARK: Standbys without the store
+
+    /// Whether there are other coordinators, and none of them can be elected.
+    func haveOthersLostStore() async -> Bool {
+        let others = roster.others.filter { $0.candidate != configuration.candidate }
+        for address in others.compactMap({ PeerAddress($0.candidate.address) }) {
+            guard await peers.probeStoreLoss(at: address) else { return false }
+        }
+        return !others.isEmpty
+    }
 
     /// Sends updates until the standby disconnects, or the term of `leader` ends.
     func serveStandby(on stream: MessageStream, as leader: ClusterLeader) async throws {

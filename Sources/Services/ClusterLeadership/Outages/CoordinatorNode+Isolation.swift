@@ -13,6 +13,10 @@ extension CoordinatorNode {
         }
         if member.role == .coordinator { await noteProbe(by: member) }
         guard member.role == .worker else { return }
+        // That leader may have counted this worker to open its fence.
+        if mandate.isActing, own.isSucceeded(by: member.cluster) {
+            mandate.noteNewcomer("the leader of \(member.name)")
+        }
         isolation.noteWorker()
         guard let leaderClient, confirmedLeader != nil else { return }
         if let lastReferralReport, lastReferralReport.duration(to: .now) < IsolationCheck.reportInterval { return }

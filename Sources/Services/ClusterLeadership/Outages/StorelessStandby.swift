@@ -27,6 +27,8 @@ actor StorelessStandby {
 
     private static let searchPause = Duration.milliseconds(200)
     private static let connectTimeoutSeconds = 1.0
+    /// A leader that sends no updates must not end the search for another one.
+    private static let updateDeadline = Duration.seconds(10)
     /// Time for the acting leader to be elected when the store is back. Only it can store what it has found meanwhile.
     private static let precedenceTime = Duration.seconds(5)
 
@@ -96,7 +98,7 @@ actor StorelessStandby {
 
     private func receiveUpdates(on stream: MessageStream) async throws {
         var mitigations: MitigationSet?
-        while let update: StandbyUpdate = try await stream.receive() {
+        while let update: StandbyUpdate = try await stream.receive(within: Self.updateDeadline) {
             if let map = update.map { view.adopt(map) }
             if !update.mitigations.isEmpty { mitigations = try MitigationSet(document: update.mitigations) }
             guard let mitigations else { return }

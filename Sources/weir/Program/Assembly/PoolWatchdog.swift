@@ -20,7 +20,9 @@ final class PoolWatchdog: Sendable {
     func start() {
         DispatchQueue(label: "weir-watchdog").async {
             while self.probe() {}
-            self.endProcess()
+            self.logger.exitProcess(
+                "Exiting so that other nodes take over: the thread pool is unresponsive",
+                metadata: ["seconds": "\(PoolWatchdog.stalledSecondsMax)"])
         }
     }
 
@@ -33,18 +35,5 @@ final class PoolWatchdog: Sendable {
             if hasProbeRun.exchange(false, ordering: .relaxed) { return true }
         }
         return false
-    }
-
-    private func endProcess() {
-        // A blocked log may be the cause, so it must not prevent the exit.
-        let logged = DispatchSemaphore(value: 0)
-        DispatchQueue(label: "weir-watchdog-log").async {
-            self.logger.critical(
-                "Exiting so that other nodes take over: the thread pool is unresponsive",
-                metadata: ["seconds": "\(PoolWatchdog.stalledSecondsMax)"])
-            logged.signal()
-        }
-        _ = logged.wait(timeout: .now() + .seconds(5))
-        _exit(Weir.ExitStatus.failed)
     }
 }

@@ -67,6 +67,8 @@ struct CoordinatorCommand {
         targets.mitigationRefusal = { view.mitigationRefusal }
         targets.leadsWithoutStore = { view.mandate.isActing }
         targets.provisionalRefusal = { view.provisionalRefusal }
+        targets.missingPromises = { view.missingPromises }
+        targets.mitigationFence = { view.mandate.fence.reason }
         let definitions = DefinitionService(
             targets: targets, store: keptDefinitions, files: addressFiles(settings),
             reservedMetricNames: Set(Catalogue.standard.names), catalogue: standardCatalogue(settings),
@@ -120,6 +122,7 @@ struct CoordinatorCommand {
         let reason = await ends.wait()
         logger.notice("Stopping", metadata: ["reason": "\(reason)"])
         await ends.waitForShutdownDelay(seconds: settings.shutdownDelay)
+        StopWatchdog(history: nil, logger: logger).start()
         await http.stop {
             await supervisor.stop()
             events.close()

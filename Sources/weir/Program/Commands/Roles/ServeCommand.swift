@@ -116,6 +116,7 @@ struct ServeCommand {
 
         let reason = await ends.wait()
         logger.notice("Stopping", metadata: ["reason": "\(reason)"])
+        StopWatchdog(history: history, logger: logger).start()
         await http.stop {
             // A capture may wait for work that needs this thread.
             await onFileThread { () throws(Never) in

@@ -73,8 +73,9 @@ struct WorkerCommand {
             await node.drain(atMost: .seconds(WorkerCommand.drainSeconds))
             // Answers queries from nodes that have not yet heard of the new owners.
             try? await Task.sleep(for: .seconds(WorkerCommand.lingerSeconds))
-            await onFileThread { () throws(Never) in volume.history?.handOver() }
         }
+        StopWatchdog(history: volume.history, logger: logger).start()
+        if reason.error == nil { await onFileThread { () throws(Never) in volume.history?.handOver() } }
         membership.cancel()
         await membership.value
         await cluster.stop()
