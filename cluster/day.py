@@ -297,6 +297,8 @@ def chosen_faults(day: Day | LinkFaults, chosen: argparse.Namespace) -> Iterable
         day.faults = [fault for fault in day.faults if fault.__name__ in chosen.fault]
         if not day.faults:
             sys.exit("the selected faults are not available on this host")
+    if chosen.count:
+        return day.random.sample(day.faults, min(chosen.count, len(day.faults)))
     return day.random.sample(day.faults, len(day.faults)) if chosen.once else random_faults(day, 60 * chosen.minutes)
 
 
@@ -421,6 +423,7 @@ def main() -> int:
     arguments.add_argument("--fault", action="append", help="inject only this fault; may be repeated")
     arguments.add_argument("--links", action="store_true", help="cut and stall links between nodes, and hang disks")
     arguments.add_argument("--once", action="store_true", help="inject each fault once, without pauses")
+    arguments.add_argument("--count", type=int, help="like --once, but only this many faults, which the seed selects")
     arguments.add_argument("--shards", type=int, default=1024, help="fewer shards take less CPU time")
     arguments.add_argument("--rate", type=int, default=1000, help="datagrams per second, at least 320")
     chosen = arguments.parse_args()

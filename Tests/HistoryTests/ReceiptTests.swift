@@ -68,6 +68,19 @@ private final class LinkedCluster {
         workers[link.worker].history.store.note(delivery, from: link.source)
     }
 
+    func note(_ absence: IngestAbsence, of source: UInt64, on indices: [Int] = [0, 1]) {
+        for index in indices { workers[index].history.store.note(absence, of: source) }
+    }
+
+    /// Node 1 has datagrams for five seconds. For the next ten, only node 2 reaches the workers.
+    static func withSilentNode() throws -> LinkedCluster {
+        let cluster = try LinkedCluster()
+        cluster.run(seconds: 5, from: 1)
+        cluster.cuts = [.init(source: 1, worker: 0), .init(source: 1, worker: 1)]
+        cluster.run(seconds: 10, from: 2)
+        return cluster
+    }
+
     func restart(_ index: Int) throws {
         workers[index].writer.flush(isLast: true)
         var files: [String: [UInt8]] = try workers[index].files()
@@ -201,6 +214,33 @@ private final class LinkedCluster {
         cluster.cuts = []
         cluster.run(seconds: 5, from: 1)
         #expect(try await cluster.samples().gaps == Intervals(instant(5) + 1..<instant(10) + 1))
+    }
+
+    /// The second worker does not await it, as after a restart.
+    @Test func aNodeThatNoWorkerHearsIsAGapUntilItHasDelivered() async throws {
+        let cluster = try LinkedCluster.withSilentNode()
+        cluster.note(.awaited(until: instant(15)), of: 1, on: [0])
+        let (times, gaps) = try await cluster.samples()
+        #expect(times == Set(1...15) && gaps == Intervals(instant(5) + 1..<instant(15)))
+        cluster.cuts = [.init(source: 1, worker: 0)]
+        cluster.run(seconds: 1, from: 2)
+        #expect(try await cluster.samples().gaps.isEmpty)
+    }
+
+    /// The second worker is cut off from the leader, and does not learn of the replacement.
+    @Test func theGapOfADeadNodeIsStoredAndEndsWithItsReplacement() async throws {
+        let cluster = try LinkedCluster.withSilentNode()
+        cluster.note(.givenUp(at: instant(10)), of: 1, on: [0])
+        cluster.note(.awaited(until: instant(15)), of: 1, on: [1])
+        for worker in 0..<2 { try cluster.restart(worker) }
+        #expect(try await cluster.samples().gaps == Intervals(instant(5) + 1..<instant(10)))
+    }
+
+    @Test func aNodeThatHasStoppedLeavesNoGapIfOneWorkerKnowsIt() async throws {
+        let cluster = try LinkedCluster.withSilentNode()
+        cluster.note(.stopped, of: 1, on: [0])
+        cluster.note(.awaited(until: instant(15)), of: 1, on: [1])
+        #expect(try await cluster.samples().gaps.isEmpty)
     }
 
     @Test func aShortfallIsAGapOfItsShardsOnly() async throws {

@@ -92,12 +92,18 @@ package struct IngestRoster: Sendable {
         }
     }
 
-    /// The number of nodes of which this worker may lack datagrams.
-    package func missingCount(now: Int64) -> Int {
-        nodes.values.count { node in
+    /// The nodes that have neither stopped nor been given up.
+    package var expected: Set<UInt64> { Set(nodes.filter { !$1.hasStopped }.keys) }
+
+    package func missingCount(now: Int64) -> Int { missing(now: now).count }
+
+    /// The nodes of which this worker may lack datagrams.
+    package func missing(now: Int64) -> [UInt64] {
+        let missing: [UInt64: Node] = nodes.filter { _, node in
             let isLate = (node.listedState ?? .current) != .current
             return !node.hasStopped && (isLate || !node.isDelivering(now) || now < node.catchUpEnd)
         }
+        return Array(missing.keys)
     }
 
     private var expectedCount: Int { nodes.values.count { !$0.hasStopped } }

@@ -1,11 +1,12 @@
-"""A worker that has missed datagrams does not hide the replica that has them."""
+"""A worker that has missed datagrams does not hide the replica that has them, and what no worker has is a gap."""
 
 import contextlib
 import itertools
 import time
 from collections.abc import Iterator, Sequence
 
-from weirtest import equal, wait_equal, wait_until
+from weirtest import check, equal, wait_equal, wait_until
+from weirtest.clusters import Coordinator
 from weirtest.partitions import PartitionableCluster, partitionable
 from weirtest.traffic import Agent, Client
 
@@ -93,3 +94,47 @@ def test_worker_dies_after_its_link_has_stalled() -> None:
         cluster.restart("worker-1")
         wait_replicated(cluster)
         check_complete("after both have restarted", cluster, source)
+
+
+def has_gap(coordinator: Coordinator, wall_time: float) -> bool:
+    gaps = coordinator.json(f"/history/flows/ALL/json?{COUNTS}")["gaps"]
+    return any(gap["from"] <= 1000 * wall_time < gap["to"] for gap in gaps)
+
+
+def isolate_with_queue(cluster: PartitionableCluster, source: Source, name: str) -> float:
+    """Returns a time whose datagrams only the ingest node has, once that is a gap."""
+    cluster.isolate(name)
+    source.send_rounds(10)
+    queued = time.time()
+    source.send_rounds(5)
+    wait_until("the queued datagrams are a gap", lambda: has_gap(cluster.front, queued), 30)
+    return queued
+
+
+def test_gap_of_an_isolated_ingest_node_ends_when_it_has_delivered() -> None:
+    with sending("ingest-1", "ingest-2") as (cluster, source):
+        isolate_with_queue(cluster, source, "ingest-1")
+        source.stop()
+        cluster.heal()
+        check_complete("after healing", cluster, source)
+
+
+def test_ingest_node_dies_with_its_queue() -> None:
+    with sending("ingest-1", "ingest-2") as (cluster, source):
+        queued = isolate_with_queue(cluster, source, "ingest-1")
+        cluster.node("ingest-1").kill()
+        cluster.heal()
+        cluster.restart("ingest-1")
+        wait_until("it is replaced", lambda: not cluster.front.get("/agents/json").headers["weir-missing-ingest"], 60)
+        equal("the other node's exit", cluster.node("ingest-2").terminate(60), 0)
+        check("the gap remains", has_gap(cluster.front, queued))
+        replaced = time.time()
+        source.send_rounds(10)
+        for name in "worker-1", "worker-2":
+            equal("the worker's exit", cluster.node(name).terminate(60), 0)
+            cluster.restart(name)
+            wait_replicated(cluster)
+        check("the gap is stored", has_gap(cluster.front, queued))
+        check("it has ended, and the node that stopped has left none", not has_gap(cluster.front, replaced))
+        usage = cluster.front.json("/history/usage/ALL/json?from=-1h")
+        check("bills have it too", any(gap["from"] <= 1000 * queued < gap["to"] for gap in usage["gaps"]), usage)

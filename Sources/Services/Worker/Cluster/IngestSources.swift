@@ -1,6 +1,8 @@
-// The ingest nodes that are connected to a worker, and those whose datagrams it lacks.
+// The ingest nodes that are connected to a worker, and those whose datagrams it lacks. The history records those too,
+// because no receipt shows the traffic of a node that no worker hears.
 
 internal import Clocks
+internal import History
 internal import Membership
 internal import Synchronization
 
@@ -9,6 +11,16 @@ final class IngestSources: Sendable {
         var roster = IngestRoster()
         /// An ingest node that has reconnected may have two streams for a moment.
         var streams: [UInt64: (name: String, count: Int)] = [:]
+        var history: HistoryStore?
+        /// The roster's nodes when absences were last recorded.
+        var expected: Set<UInt64> = []
+
+        mutating func recordAbsences() {
+            let (earlier, now) = (expected, SteadyClock.now)
+            expected = roster.expected
+            for node in earlier.subtracting(expected) { history?.note(.givenUp(at: now), of: node) }
+            for node in roster.missing(now: monotonicNow) { history?.note(.awaited(until: now), of: node) }
+        }
     }
 
     private let state = Mutex(State())
@@ -16,10 +28,16 @@ final class IngestSources: Sendable {
     var connected: ConnectedIngestNodes { state.withLock { $0.streams.mapValues(\.name) } }
     var missingCount: Int { state.withLock { $0.roster.missingCount(now: monotonicNow) } }
 
+    func attach(_ history: HistoryStore?) { state.withLock { $0.history = history } }
+
+    /// Called for each query of the history, because there are no heartbeats without a leader.
+    func recordAbsences() { state.withLock { $0.recordAbsences() } }
+
     /// Called for each heartbeat.
     func reviewLinks() -> [UInt64: IngestLink] {
         state.withLock { state in
             state.roster.expire(now: monotonicNow)
+            state.recordAbsences()
             return state.roster.links(now: monotonicNow)
         }
     }
@@ -43,8 +61,14 @@ final class IngestSources: Sendable {
         }
     }
 
-    func stopped(_ incarnation: UInt64) { state.withLock { $0.roster.stopped(incarnation) } }
+    func stopped(_ incarnation: UInt64) {
+        state.withLock { state in
+            state.roster.stopped(incarnation)
+            state.expected.remove(incarnation)
+            state.history?.note(.stopped, of: incarnation)
+        }
+    }
 
     /// For a worker that is not in the map: ingest nodes send it nothing, not even their goodbye.
-    func expectNothing() { state.withLock { $0.roster = IngestRoster() } }
+    func expectNothing() { state.withLock { ($0.roster, $0.expected) = (IngestRoster(), []) } }
 }

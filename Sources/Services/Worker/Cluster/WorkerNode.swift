@@ -158,6 +158,7 @@ extension WorkerNode: MemberDuties {
             let catalogue = parts.catalogue.adding(aliases: terms.aliases)
             let history = parts.history()
             history?.store.setShardCount(terms.shardCount)
+            sources.attach(history?.store)
             // The coordinators know only the previous number, and none of a directory that another cluster has written.
             for former in history?.store.unreadableShardCounts ?? [] {
                 logger.error(

@@ -28,7 +28,9 @@ extension WorkerNode: StreamAcceptor {
                 try await stream.onEventLoop { try await self.takeEnvelopes(from: stream, of: ingest, running) }
             }
         case ClusterPath.shards: try await ShardGiver(stream: stream, running: running).serve()
-        case ClusterPath.history: try await HistoryResponder(stream: stream, host: running.pool.history ?? DisabledHistory()).answer()
+        case ClusterPath.history:
+            sources.recordAbsences()
+            try await HistoryResponder(stream: stream, host: running.pool.history ?? DisabledHistory()).answer()
         default:
             try await Answerer(stream: stream, running: running, missingIngestNodes: sources.missingCount, logger: logger).answer()
         }

@@ -9,6 +9,11 @@ extension HistoryStore {
         state.withLock { $0.metadata.receipts.add(delivery, from: source) }
     }
 
+    /// Ignored for a process that has never had a datagram.
+    package func note(_ absence: IngestAbsence, of source: UInt64) {
+        state.withLock { $0.metadata.receipts.add(absence, of: source) }
+    }
+
     /// - Parameter times: by shard; their datagrams came after its ownership interval had ended.
     package func note(discarded times: [Int: Range<Int64>]) {
         state.withLock { state in

@@ -20,15 +20,34 @@ package struct IngestDelivery: Sendable {
     }
 }
 
+/// Why a worker has no further messages of an ingest process.
+package enum IngestAbsence: Sendable {
+    /// It may be dead, cut off or slow, and may have had datagrams up to this time.
+    case awaited(until: Int64)
+    /// The same, but it has been replaced, or counts as dead from this time on.
+    case givenUp(at: Int64)
+    /// It has delivered everything.
+    case stopped
+}
+
 /// The sum of the deliveries of one ingest process.
 struct Receipt: Sendable {
     var traffic = Intervals(), delivered = Intervals(), complete = Intervals()
+    /// Times for which the worker expected messages, and has none.
+    fileprivate(set) var awaited = Intervals()
+    /// From this time on the process has no traffic, even if a worker that does not know of its end still awaits it.
+    fileprivate(set) var expectedUntil: Int64 = historyTimeMax
     /// In a survey, this is the number per second, because the times are clamped there.
     private(set) var datagrams: Double = 0
 
     private static let rangesMax = 256
 
-    fileprivate var end: Int64 { traffic.bounds?.upperBound ?? 0 }
+    /// The times at which the process had or may have had datagrams.
+    var possibleTraffic: Intervals { traffic.union(awaited) }
+
+    fileprivate var end: Int64 { possibleTraffic.bounds?.upperBound ?? 0 }
+    fileprivate var isEmpty: Bool { possibleTraffic.isEmpty && delivered.isEmpty && expectedUntil == historyTimeMax }
+    private var heardUntil: Int64 { max(traffic.bounds?.upperBound ?? 0, delivered.bounds?.upperBound ?? 0) }
 
     /// At the limit of ranges, a receipt claims less and expects more, so that no loss is forgotten.
     fileprivate mutating func add(_ delivery: IngestDelivery) {
@@ -36,16 +55,32 @@ struct Receipt: Sendable {
         delivered.formUnion(delivery.delivered)
         complete.formUnion(delivery.complete)
         datagrams += Double(delivery.datagramCount)
+        if !awaited.isEmpty { awaited = awaited.subtracting(delivery.delivered) }
+        if heardUntil > expectedUntil { expectedUntil = historyTimeMax }
         if traffic.ranges.count > Self.rangesMax { traffic = traffic.joined(to: Self.rangesMax / 4 * 3) }
         if delivered.ranges.count > Self.rangesMax { delivered = delivered.longest(Self.rangesMax / 4 * 3) }
         if complete.ranges.count > Self.rangesMax { complete = complete.longest(Self.rangesMax / 4 * 3) }
+    }
+
+    fileprivate mutating func add(_ absence: IngestAbsence) {
+        switch absence {
+        case .awaited(let time):
+            awaited.formUnion(Intervals(from: heardUntil, to: time))
+            expectedUntil = historyTimeMax
+        case .givenUp(let time):
+            awaited.formUnion(Intervals(from: heardUntil, to: time))
+            expectedUntil = max(heardUntil, time)
+        case .stopped: expectedUntil = heardUntil
+        }
+        if awaited.ranges.count > Self.rangesMax { awaited = awaited.joined(to: Self.rangesMax / 4 * 3) }
     }
 
     fileprivate func clamped(to interval: Range<Int64>) -> Receipt {
         let seconds = Double(traffic.intersection(delivered).duration) / Double(second)
         return Receipt(
             traffic: traffic.clamped(to: interval), delivered: delivered.clamped(to: interval),
-            complete: complete.clamped(to: interval), datagrams: datagrams / max(1, seconds))
+            complete: complete.clamped(to: interval), awaited: awaited.clamped(to: interval),
+            expectedUntil: expectedUntil, datagrams: datagrams / max(1, seconds))
     }
 }
 
@@ -67,6 +102,8 @@ struct Receipts: Sendable {
         bySource[source, default: Receipt()].add(delivery)
         if bySource.count > Self.sourcesMax, let oldest = bySource.values.map(\.end).min() { expire(before: oldest) }
     }
+
+    mutating func add(_ absence: IngestAbsence, of source: UInt64) { bySource[source]?.add(absence) }
 
     mutating func add(discarded times: Range<Int64>, of shard: Int, shardCount: Int) {
         let all: Intervals = (discarded[shardCount]?[shard] ?? Intervals()).union(Intervals(times))
@@ -93,7 +130,8 @@ struct Receipts: Sendable {
         for (source, receipt) in bySource {
             var part: Receipt = receipt.clamped(to: interval)
             part.traffic = part.traffic.subtracting(ambiguous)
-            if !part.traffic.isEmpty || !part.delivered.isEmpty { result.bySource[source] = part }
+            part.awaited = part.awaited.subtracting(ambiguous)
+            if !part.isEmpty { result.bySource[source] = part }
         }
         result.discarded = discarded(in: interval)
         result.beforeStarts = beforeStarts.clamped(to: interval)
@@ -119,6 +157,8 @@ extension Receipt: WireCodable {
         writer.write(traffic)
         writer.write(delivered)
         writer.write(complete)
+        writer.write(awaited)
+        writer.write(expectedUntil)
         writer.write(datagrams)
     }
 
@@ -126,6 +166,8 @@ extension Receipt: WireCodable {
         traffic = try reader.value()
         delivered = try reader.value()
         complete = try reader.value()
+        awaited = try reader.value()
+        expectedUntil = Int64(try reader.integer(in: 0...Int(historyTimeMax)))
         datagrams = try reader.value()
         guard datagrams >= 0 else { throw reader.fault(.badValue) }
     }

@@ -1,6 +1,6 @@
 // Finds what each host lacks, by comparing the receipts of all hosts. A host lacks the times at which any host knows
-// that an ingest process had datagrams, and for which it has no receipt from that process. So no worker needs to know
-// which ingest nodes exist, and one that is idle or dead holds up nothing.
+// that an ingest process had datagrams, and for which it has no receipt from that process. A process that a host has
+// awaited, and that none has heard, is presumed to have had datagrams.
 
 internal import Bytes
 
@@ -27,11 +27,22 @@ struct Shortfalls {
     /// What all hosts know of an ingest process.
     private struct Source {
         var traffic = Intervals()
+        var awaited = Intervals(), heard = Intervals()
+        var expectedUntil: Int64 = historyTimeMax
         var rate = 0.0
         var installations: Set<Installation> = []
 
+        mutating func add(_ receipt: Receipt, withheld: Intervals) {
+            traffic.formUnion(receipt.traffic.subtracting(withheld))
+            awaited.formUnion(receipt.awaited.subtracting(withheld))
+            heard.formUnion(receipt.delivered)
+            expectedUntil = min(expectedUntil, receipt.expectedUntil)
+            rate = max(rate, receipt.datagrams)
+        }
+
         /// Installations can share a bucket, but an ingest process sends only to the workers of its own.
         func traffic(for runs: [RecordedRun]) -> Intervals {
+            let traffic: Intervals = traffic.union(awaited.subtracting(heard).clamped(to: 0..<expectedUntil))
             let foreign: [RecordedRun] = runs.filter { run in
                 !installations.contains(run.installation) && installations.contains(where: run.installation.isDistinct)
             }
@@ -81,9 +92,9 @@ struct Shortfalls {
         for (_, survey) in surveys {
             for (source, receipt) in survey.receipts.bySource {
                 var known = sources[source] ?? Source()
-                known.traffic.formUnion(receipt.traffic.subtracting(survey.withheld))
-                known.rate = max(known.rate, receipt.datagrams)
-                for run in survey.runs where hasArchives && receipt.traffic.ranges.contains(where: run.times.overlaps) {
+                known.add(receipt, withheld: survey.withheld)
+                let times: [Range<Int64>] = hasArchives ? receipt.possibleTraffic.ranges : []
+                for run in survey.runs where times.contains(where: run.times.overlaps) {
                     known.installations.insert(run.installation)
                 }
                 sources[source] = known
@@ -91,7 +102,7 @@ struct Shortfalls {
             for run in survey.runs where hasSilences { active.formUnion(run.active) }
         }
         // Sums of rates must not depend on the order of a dictionary.
-        let ordered = sources.ordered { $0.key < $1.key }
+        let ordered = sources.filter { !$1.traffic.isEmpty || !$1.awaited.isEmpty }.ordered { $0.key < $1.key }
         hosts = surveys.map { _, survey in
             var host = Host(suspected: survey.silences.intersection(active), discarded: survey.receipts.discarded)
             var losses: [Loss] = []
