@@ -174,6 +174,7 @@ private func chart(seconds: Range<Int64>, step: Int64, mode: HistoryFlowsQuery.M
     @Test mutating func currentLabelsDoNotReuseAChartWithDatedOnes() async throws {
         struct NoChanges: PastFactSource {
             func facts(for needs: FactNeeds, during interval: Range<Int64>) -> PastFacts? { nil }
+            func portNames(of agent: IPAddress) -> [UInt32: Dated<[String]>] { [:] }
         }
         let query = chart(seconds: 0..<200, step: 10)
         _ = try await HistoryCoordinator.$pastFacts.withValue(NoChanges()) { [self] in try await refresh(query) }

@@ -60,7 +60,59 @@ extension PolledCluster {
     fileprivate func rows(_ query: UsageQuery, of hosts: [RecordedHistory]) async throws
         -> [UsageRow]
     {
-        try await RecordedHistory.coordinator(hosts, now: now).usage(query).rows
+        try await HistoryCoordinator.$pastFacts.withValue(facts) { try await coordinator(of: hosts).usage(query).rows }
+    }
+
+    /// Compares single ports, a sum and bills.
+    /// - Returns: the number of rows that differ from the server's, each of which must have a warning of its own.
+    fileprivate func inexactRowCount(in interval: Range<Int64>) async throws -> Int {
+        var count: Int = 0
+        for (kind, query) in queries(in: interval).prefix(3).enumerated() {
+            let expected: [UsageRow] = try await rows(query, of: [server])
+            let found: [UsageRow] = try await rows(query, of: workers)
+            #expect(!expected.isEmpty && found.count >= expected.count, "query \(kind)")
+            #expect(expected.allSatisfy { $0.details.warnings.isDisjoint(with: [.approximateHour, .lostDatagrams]) })
+            for (index, row) in found.enumerated() {
+                let reference: UsageRow? = kind == 0 ? expected.first { $0.port == row.port } : expected[index]
+                guard row != reference else { continue }
+                count += 1
+                if kind == 0, isDividedPort(row, reference: reference, among: found, expected: expected) { continue }
+                let warnings: UsageWarnings = row.details.warnings.subtracting(reference?.details.warnings ?? [])
+                #expect(!warnings.isEmpty, "query \(kind), \(interval): \(difference(of: row, from: reference))")
+            }
+        }
+        return count
+    }
+
+    /// A worker that misses both a renumbering and a renaming takes the port for a removed one. Its two rows then warn
+    /// of their coverage, unless one has all polls.
+    private func isDividedPort(_ row: UsageRow, reference: UsageRow?, among found: [UsageRow], expected: [UsageRow])
+        -> Bool
+    {
+        let hasRemovedPort: Bool = found.contains {
+            $0.agent == row.agent && $0.ifIndex ?? 0 >= PortRenumbering.removedFlag
+        }
+        guard hasRemovedPort else { return false }
+        if reference == nil, expected.contains(where: { $0.figures == row.figures }) { return true }
+        return !row.total.coverageWarnings.isEmpty && row.total.coverageWarnings != reference?.total.coverageWarnings
+    }
+
+    /// All the time, and a few minutes after the start of each later hour.
+    fileprivate func inexactRowCount() async throws -> Int {
+        var count: Int = try await inexactRowCount(in: Self.origin..<now)
+        for start in [Self.origin + PortHour.length, Self.origin + 2 * PortHour.length] {
+            count += try await inexactRowCount(in: start..<min(now, start + 1_000 * second))
+        }
+        return count
+    }
+
+    private func difference(of row: UsageRow, from reference: UsageRow?) -> String {
+        let port: String = "\(row.agent?.description ?? "sum") \(row.ifIndex ?? 0)"
+        guard let reference else { return "\(port) is unknown to the server" }
+        let step = zip(row.figures, reference.figures).enumerated().reversed().first { $1.0 != $1.1 }
+        if let step { return "\(port), figures \(step.offset): \(step.element.0) instead of \(step.element.1)" }
+        return
+            "\(port): \(row.interfaceName ?? "") \(row.details) instead of \(reference.interfaceName ?? "") \(reference.details)"
     }
 
     fileprivate func expectEqualUsage(in interval: Range<Int64>) async throws {
@@ -84,6 +136,29 @@ extension PolledCluster {
         try await cluster.expectEqualUsage(in: origin + 3_333 * second..<cluster.now - 444 * second)
         cluster.evictPolls()
         try await cluster.expectEqualUsage(in: origin..<origin + 2 * PortHour.length)
+    }
+
+    @Test(arguments: seeds(6), [1, 2]) func speedsAndPortNamesChange(seed: UInt64, replicas: Int) async throws {
+        let cluster = PolledCluster(seed: seed, replicas: replicas, changes: [.speed, .portName])
+        #expect(try await cluster.inexactRowCount() == 0)
+    }
+
+    @Test(arguments: seeds(6), [1, 2]) func allWorkersAreDown(seed: UInt64, replicas: Int) async throws {
+        #expect(try await PolledCluster(seed: seed, replicas: replicas, loss: .outage).inexactRowCount() == 0)
+    }
+
+    @Test(arguments: seeds(8), [1, 2]) func aRowIsExactOrHasAWarning(seed: UInt64, replicas: Int) async throws {
+        let loss: PolledCluster.Loss = [.none, .outage][Int(seed % 2)]
+        let cluster = PolledCluster(seed: seed, replicas: replicas, loss: loss, changes: PolledSwitch.Change.allCases)
+        print("inexact rows:", try await cluster.inexactRowCount())
+    }
+
+    @Test func aFailureOfTheOnlyReplicaHasAWarning() async throws {
+        var count: Int = 0
+        for seed: UInt64 in 0..<4 {
+            count += try await PolledCluster(seed: seed, replicas: 1, loss: .ofPolls).inexactRowCount()
+        }
+        #expect(count > 0)
     }
 
     @Test(arguments: seeds(8)) func aLostShardCountsNothingTwice(seed: UInt64) async throws {
@@ -112,7 +187,7 @@ extension PolledCluster {
         let hosts: [any HistoryHost] = RecordedHistory.coordinator(cluster.workers).hosts().map(HostWithoutPolls.init)
         let now: Int64 = cluster.now
         let before: [UsageRow] = try await HistoryCoordinator(hosts: { hosts }, now: { now }).usage(query).rows
-        #expect(before.count == PolledCluster.agents.count * PolledCluster.ifIndexes.count)
+        #expect(before.count == PolledCluster.agents.count * PolledSwitch.ifIndexes.count)
         #expect(try await cluster.rows(query, of: cluster.workers).map(\.figures) == before.map(\.figures))
     }
 

@@ -1,5 +1,7 @@
 // Workers between which shards move at random, beside one server that records the same polls.
 
+import AgentCoverage
+import AgentRecords
 import Bytes
 import SeededRandom
 import Synchronization
@@ -11,6 +13,10 @@ struct PolledCluster {
         case none
         /// A worker is killed, and its shard has no other replica.
         case ofShard
+        /// The same at a few moves, and the server gets the polls that no worker has.
+        case ofPolls
+        /// All workers and the server miss some minutes, after which the shards may have other workers.
+        case outage
     }
 
     private struct Ownership {
@@ -22,13 +28,12 @@ struct PolledCluster {
     private enum Event {
         case begin(Ownership)
         case end(Ownership)
-        case poll(agent: IPAddress, [PortPoint])
+        case serverStops, serverStarts
+        case poll(agent: IPAddress, PolledSwitch.Poll)
     }
 
     static let origin: Int64 = PortHour.interval(at: start).upperBound
     static let agents: [IPAddress] = (1...6).map { IPAddress(v4: $0) }
-    /// Ports 1 and 2 are the members of LAG 3.
-    static let ifIndexes: ClosedRange<UInt32> = 1...4
     private static let shardCount: Int = 3
     /// A worker that gives up a shard misses the datagrams of this last time.
     private static let inFlight: Int64 = second
@@ -38,10 +43,17 @@ struct PolledCluster {
     let now: Int64
     private var random: SeededGenerator
     private var ownerships: [Ownership] = []
+    private var switches: [IPAddress: PolledSwitch] = [:]
+    private let loss: Loss
 
-    /// The server gets only the polls that some worker has received.
-    /// - Parameter workersWithoutPolls: so many store their hours as release 0.6 did, without polls.
-    init(seed: UInt64, replicas: Int, loss: Loss = .none, workersWithoutPolls: Int = 0) {
+    /// - Parameters:
+    ///   - changes: each switch has up to two of them, near a move or the end of an hour.
+    ///   - workersWithoutPolls: so many store their hours as release 0.6 did, without polls.
+    init(
+        seed: UInt64, replicas: Int, loss: Loss = .none, changes: [PolledSwitch.Change] = [],
+        workersWithoutPolls: Int = 0
+    ) {
+        self.loss = loss
         random = SeededGenerator(seed: seed)
         // The third hour is either incomplete, or complete and not stored yet.
         now = Self.origin + 2 * PortHour.length + Int64.random(in: 600..<3_900, using: &random) * second
@@ -50,9 +62,18 @@ struct PolledCluster {
             if index < workersWithoutPolls { worker.store.beginOwnershipOfAllShards() }
             worker.store.setShardCount(Self.shardCount)
         }
-        for shard in 0..<Self.shardCount { move(shard, replicas: replicas, loss: loss) }
+        for shard in 0..<Self.shardCount { move(shard, replicas: replicas) }
+        let outage: Range<Int64> = loss == .outage ? stopAllWorkers() : 0..<0
         var events: [(time: Int64, event: Event)] = ownerships.flatMap { [($0.start, .begin($0)), ($0.end, .end($0))] }
-        for agent in Self.agents { events += polls(of: agent) }
+        if !outage.isEmpty {
+            events += [(outage.lowerBound + Self.inFlight, .serverStops), (outage.upperBound, .serverStarts)]
+        }
+        for agent in Self.agents {
+            let dated: [(time: Int64, change: PolledSwitch.Change)] = schedule(changes, for: agent)
+            let polled = PolledSwitch(during: Self.origin..<now, changes: dated, outage: outage, using: &random)
+            events += polled.polls.map { ($0.time, .poll(agent: agent, $0)) }
+            switches[agent] = polled
+        }
         for (time, event) in events.filter({ $0.time < now }).sorted(by: { $0.time < $1.time }) {
             apply(event, at: time)
         }
@@ -62,6 +83,15 @@ struct PolledCluster {
             for _ in 0..<4 { maintenance.run() }
             host.store.compact()
         }
+    }
+
+    var facts: KnownPortNames { KnownPortNames(byAgent: switches.mapValues(\.names)) }
+
+    func coordinator(of hosts: [RecordedHistory]) -> HistoryCoordinator {
+        let coordinator: HistoryCoordinator = RecordedHistory.coordinator(hosts, now: now)
+        let identities = IdentityHistory(switches.mapValues(\.past).filter { !$0.value.isEmpty })
+        coordinator.identities = { identities }
+        return coordinator
     }
 
     /// Afterwards only the usage layer has the first two hours.
@@ -74,7 +104,7 @@ struct PolledCluster {
     }
 
     /// Moves come in bursts, as in a rolling restart, and often near the end of an hour.
-    private mutating func move(_ shard: Int, replicas: Int, loss: Loss) {
+    private mutating func move(_ shard: Int, replicas: Int) {
         var owners: [Ownership] = (0..<replicas).map {
             Ownership(worker: (shard + $0) % workers.count, shard: shard, start: Self.origin)
         }
@@ -84,7 +114,8 @@ struct PolledCluster {
             for _ in 0..<Int.random(in: 1...4, using: &random) {
                 time += Int64.random(in: 40 * second..<150 * second, using: &random)
                 let free: [Int] = workers.indices.filter { !owners.map(\.worker).contains($0) }
-                let isKilled: Bool = loss == .ofShard || replicas > 1 && Bool.random(using: &random)
+                let isLost: Bool = loss == .ofShard || loss == .ofPolls && Int.random(in: 0..<8, using: &random) == 0
+                let isKilled: Bool = isLost || replicas > 1 && Bool.random(using: &random)
                 let overlap: Int64 = Int64.random(in: 2 * second..<15 * second, using: &random)
                 var leaving: Ownership = owners.removeFirst()
                 leaving.end = isKilled ? time - overlap : time + overlap
@@ -96,47 +127,74 @@ struct PolledCluster {
         ownerships += owners
     }
 
-    /// Some polls are missing, and some show a jump of the counter.
-    private mutating func polls(of agent: IPAddress) -> [(time: Int64, event: Event)] {
-        let period: Int64 = [20, 30, 30, 120][Int.random(in: 0..<4, using: &random)] * second
-        var polls: [(time: Int64, event: Event)] = []
-        var time: Int64 = Self.origin + Int64.random(in: 0..<period, using: &random)
-        while time < now {
-            let end: Int64 = time + period + Int64.random(in: -200..<200, using: &random) * PortPoint.millisecond
-            var rates: [Float] = (0..<3).map { _ in Float.random(in: 1e6..<1e8, using: &random) }
-            rates.insert(rates[0] + rates[1], at: 2)
-            if Int.random(in: 0..<100, using: &random) == 0 { rates[3] = 1e11 }
-            let points: [PortPoint] = zip(Self.ifIndexes, rates).map { Self.point($0, rate: $1, during: time..<end) }
-            let isLost: Bool = Int.random(in: 0..<50, using: &random) == 0
-            if !isLost { polls.append((end, .poll(agent: agent, points))) }
-            time = end
+    /// - Returns: the time of the outage.
+    private mutating func stopAllWorkers() -> Range<Int64> {
+        let start: Int64 = Int64.random(in: Self.origin + 600 * second..<now - 1_200 * second, using: &random)
+        let outage: Range<Int64> = start..<start + Int64.random(in: 130..<900, using: &random) * second
+        let shift: Int = Int.random(in: 0..<2, using: &random)
+        ownerships = ownerships.flatMap { owned in
+            let before = Ownership(
+                worker: owned.worker, shard: owned.shard, start: owned.start,
+                end: min(owned.end, outage.lowerBound + Self.inFlight))
+            let after = Ownership(
+                worker: (owned.worker + shift) % workers.count, shard: owned.shard,
+                start: max(owned.start, outage.upperBound), end: owned.end)
+            return [before, after].filter { $0.start < $0.end }
         }
-        return polls
+        return outage
     }
 
-    /// The port has 10 Gbit/s.
-    private static func point(_ ifIndex: UInt32, rate: Float, during interval: Range<Int64>) -> PortPoint {
-        var values = PortPoint.Values.zero
-        values[0] = rate
-        values[1] = rate / 3
-        values[4] = values[0] / 1.25e7
-        values[5] = values[1] / 1.25e7
-        return PortPoint(ifIndex: ifIndex, interval: interval, means: values, maxima: values)
+    private mutating func schedule(_ changes: [PolledSwitch.Change], for agent: IPAddress)
+        -> [(time: Int64, change: PolledSwitch.Change)]
+    {
+        guard !changes.isEmpty else { return [] }
+        let moves: [Int64] = ownerships.filter { $0.shard == Self.shard(of: agent) }.map(\.start)
+        let occasions: [Int64] = moves.filter { $0 > Self.origin } + [1, 2].map { Self.origin + $0 * PortHour.length }
+        var time: Int64 = occasions[Int.random(in: occasions.indices, using: &random)]
+        time += Int64.random(in: -90..<60, using: &random) * second
+        return (0..<Int.random(in: 1...2, using: &random)).map { _ in
+            // A shard takes closer changes of names for one.
+            defer { time += Int64.random(in: 300..<3_000, using: &random) * second }
+            return (time, changes[Int.random(in: changes.indices, using: &random)])
+        }
     }
+
+    private static func shard(of agent: IPAddress) -> Int { Selection.shard(of: agent, count: shardCount) }
 
     private func apply(_ event: Event, at time: Int64) {
-        for host in workers + [server] { host.pass(to: time) }
+        for host in workers + [server] { host.wait(until: time) }
         switch event {
         case .begin(let ownership):
             workers[ownership.worker].store.beginOwnership(
                 [ownership.shard], time == Self.origin ? .original : .at(time))
+            restoreSnapshot(for: ownership)
         case .end(let ownership): workers[ownership.worker].store.endOwnership([ownership.shard])
-        case .poll(let agent, let points):
-            let shard: Int = Selection.shard(of: agent, count: Self.shardCount)
-            let owners: [Ownership] = ownerships.filter { $0.shard == shard && $0.start <= time }
-            let receivers: [Ownership] = owners.filter { time < $0.end - Self.inFlight }
-            for receiver in receivers { workers[receiver.worker].record(points, of: agent, at: time) }
-            if !receivers.isEmpty { server.record(points, of: agent, at: time) }
+        case .serverStops: server.store.endOwnership([0])
+        case .serverStarts: server.store.beginOwnership([0], .at(time))
+        case .poll(let agent, let poll):
+            let receivers: [Ownership] = receivers(of: agent, at: time)
+            let hasServer: Bool = !receivers.isEmpty || loss == .ofPolls
+            for host in receivers.map({ workers[$0.worker] }) + (hasServer ? [server] : []) {
+                host.store.update(poll.profile, of: agent, since: poll.namesSince)
+            }
+            guard let previous = poll.points.first?.interval.lowerBound else { return }
+            if hasServer { server.record(poll.points, of: agent, at: time) }
+            let hasEarlierCounters: Bool = loss != .ofPolls || !self.receivers(of: agent, at: previous).isEmpty
+            for receiver in receivers where hasEarlierCounters {
+                workers[receiver.worker].record(poll.points, of: agent, at: time)
+            }
+        }
+    }
+
+    private func receivers(of agent: IPAddress, at time: Int64) -> [Ownership] {
+        let shard: Int = Self.shard(of: agent)
+        return ownerships.filter { $0.shard == shard && $0.start <= time && time < $0.end - Self.inFlight }
+    }
+
+    private func restoreSnapshot(for ownership: Ownership) {
+        for (agent, polled) in switches where Self.shard(of: agent) == ownership.shard {
+            guard let last = polled.polls.last(where: { $0.time < ownership.start }) else { continue }
+            workers[ownership.worker].store.update(last.profile, of: agent, since: last.namesSince)
         }
     }
 }
@@ -145,6 +203,14 @@ extension RecordedHistory {
     func pass(to time: Int64) {
         recorder.clock.note(arrival: time)
         recorder.clock.note(processed: time)
+    }
+
+    /// A longer jump would be a step of the clock.
+    func wait(until time: Int64) {
+        for tick in stride(from: store.seen?.upperBound ?? time, to: time, by: Int(60 * second)).dropFirst() {
+            pass(to: tick)
+        }
+        pass(to: time)
     }
 
     func record(_ points: [PortPoint], of agent: IPAddress, at arrival: Int64) {

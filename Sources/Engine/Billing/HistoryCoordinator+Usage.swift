@@ -23,7 +23,9 @@ extension HistoryCoordinator {
         let end = min(query.interval.upperBound + CounterGap.lengthMax, historyTimeMax)
         // Rates are rounded by the hour, so the hosts of an entire hour must be known.
         let start: Int64 = PortHour.interval(at: query.interval.lowerBound).lowerBound
-        var survey = SurveyRequest(agents: query.agents, interval: start..<end, reading: .usage, needsNames: true)
+        // An interruption just before that hour costs its first poll.
+        let surveyed: Range<Int64> = max(0, start - PortHour.slotLength)..<end
+        var survey = SurveyRequest(agents: query.agents, interval: surveyed, reading: .usage, needsNames: true)
         // The last polls arrive in the next hour.
         let nextHour: Range<Int64> = PortHour.interval(at: query.interval.upperBound - 1 + PortHour.length)
         survey.billedHours = Intervals(from: start, to: min(nextHour.upperBound, end))
@@ -32,7 +34,7 @@ extension HistoryCoordinator {
             while true {
                 var run = UsageRun(query: query, entire: entire, steps: steps, plan: plan, now: past.upperBound)
                 let result = try await run.result()
-                guard let readable = plan.excluding(run.report.unreadable) else { return result }
+                guard let readable = plan.excluding(run.report.unreadable) else { return try await run.named(result) }
                 plan = readable
             }
         }
@@ -57,6 +59,19 @@ private struct UsageRun {
         result.isTruncated = report.isTruncated
         result.gaps = plan.coverage(entire, unreadable: report.unreadable).gaps
         return result
+    }
+
+    func named(_ result: PortUsage) async throws -> PortUsage {
+        var naming = PortNaming(plan)
+        let names: [PortID: PortName] = try await naming.latestNames(of: Set(result.rows.compactMap(\.port)))
+        var named: PortUsage = result
+        for (index, row) in result.rows.enumerated() {
+            guard let port = row.port, let recorded = row.details.lastPort else { continue }
+            let latest: String? = names[port]?.own
+            let former: String? = naming.formerName(of: recorded, until: row.details.lastTime, latest: latest, now: now)
+            named.rows[index].interfaceName = former ?? latest
+        }
+        return named
     }
 
     private mutating func sums() async throws -> PortUsage {
@@ -115,6 +130,7 @@ private struct UsageRun {
         var warnings: UsageWarnings = []
         if plan.hasApproximateHour(of: agents, in: query.interval) { warnings.insert(.approximateHour) }
         if plan.lacksDatagrams(of: agents, in: query.interval) { warnings.insert(.lostDatagrams) }
+        if plan.hasInterruptedHour(of: agents, in: query.interval) { warnings.insert(.lostDatagrams) }
         return warnings
     }
 

@@ -1,6 +1,6 @@
 // What a row of usage says besides its figures.
 
-package import Bytes
+internal import Bytes
 package import History
 package import Wire
 
@@ -8,8 +8,8 @@ package struct UsageDetails: Equatable, Sendable {
     package internal(set) var warnings: UsageWarnings = []
     /// The times for which a port has counted, if the query lists them.
     package private(set) var periods = Intervals()
-    /// The port's name and its agent's address at the last of its times.
-    package private(set) var portName: String?, address: IPAddress?
+    /// The port with the address and the ifIndex that it had at the last of its times.
+    package private(set) var lastPort: PortID?
     private(set) var lastTime: Int64 = 0
 
     /// Beyond this number, the shortest interruptions are not listed.
@@ -19,8 +19,7 @@ package struct UsageDetails: Equatable, Sendable {
         warnings.formUnion(piece.warnings)
         if piece.times.upperBound > lastTime {
             lastTime = piece.times.upperBound
-            portName = piece.agent.recordedName(of: piece.hour.ifIndex)
-            address = piece.agent.address
+            lastPort = PortID(agent: piece.agent.address, ifIndex: piece.hour.ifIndex)
         }
         guard listsPeriods else { return }
         piece.forEachSlot { periods.insert(piece.times.clamped(to: $0.start..<$0.start + PortHour.slotLength)) }
@@ -29,7 +28,7 @@ package struct UsageDetails: Equatable, Sendable {
     mutating func merge(_ other: UsageDetails) {
         warnings.formUnion(other.warnings)
         periods.formUnion(other.periods)
-        if other.lastTime > lastTime { (lastTime, portName, address) = (other.lastTime, other.portName, other.address) }
+        if other.lastTime > lastTime { (lastTime, lastPort) = (other.lastTime, other.lastPort) }
     }
 
     var shortened: UsageDetails {
@@ -43,16 +42,14 @@ extension UsageDetails: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(warnings.rawValue)
         writer.write(periods)
-        writer.write(portName)
-        writer.write(address)
+        writer.write(lastPort)
         writer.write(lastTime)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         warnings = UsageWarnings(rawValue: try reader.value())
         periods = try reader.value()
-        portName = try reader.value(String?.self)
-        address = try reader.value(IPAddress?.self)
+        lastPort = try reader.value(PortID?.self)
         lastTime = try reader.value()
     }
 }

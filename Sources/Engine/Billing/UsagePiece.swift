@@ -7,12 +7,10 @@ internal import History
 /// An agent with the address and the ifIndexes under which some polls were recorded.
 protocol RecordedAgent: AnyObject {
     var address: IPAddress { get }
-    func recordedName(of ifIndex: UInt32) -> String?
     func isVirtual(_ ifIndex: UInt32) -> Bool
 }
 
 extension ScannedAgent: RecordedAgent {
-    func recordedName(of ifIndex: UInt32) -> String? { profile?.interfaceNames[ifIndex] }
     func isVirtual(_ ifIndex: UInt32) -> Bool { profile?.isVirtual(ifIndex) == true }
 }
 

@@ -89,6 +89,7 @@ package struct UsageFigures: Equatable, Sendable {
 package struct UsageRow: Equatable, Sendable {
     /// nil for a sum.
     var port: PortID?
+    /// The port's own name at the last of its times.
     package var interfaceName: String?
     /// The figures of the entire interval, followed by those of the steps.
     var figures: [UsageFigures]
@@ -170,13 +171,12 @@ extension UsageFigures: WireCodable {
 extension UsageRow: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(port)
-        writer.write(interfaceName)
         writer.write(figures)
         writer.write(details)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        self.init(port: try reader.value(), interfaceName: try reader.value(), figures: try reader.value())
+        self.init(port: try reader.value(), figures: try reader.value())
         details = try reader.value()
         guard !figures.isEmpty else { throw reader.fault(.badValue) }
     }

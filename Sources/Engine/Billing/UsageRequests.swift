@@ -9,12 +9,9 @@ internal import Wire
 struct PortTallies: Sendable {
     fileprivate struct Port: Sendable {
         let id: PortID
-        var name: String?
         /// The indices of its tallies.
         let steps: Range<Int>
         var details = UsageDetails()
-
-        var latestName: LatestName { LatestName(name: name, time: details.lastTime) }
     }
 
     fileprivate var ports: [Port] = []
@@ -63,12 +60,7 @@ struct PortTallies: Sendable {
     }
 
     static func scan(_ scan: UsageScan, _ merged: MergedHour, in partition: AgentPartition) -> Scanned<PortTallies> {
-        let all: Scanned<PortTallies> = Self.scan(scan, .splitHour(merged), in: partition, bytesMax: scanBytesMax)
-        var tallies: PortTallies = all.result
-        for index in tallies.ports.indices {
-            tallies.ports[index].name = merged.names[tallies.ports[index].id]?.name
-        }
-        return Scanned(report: all.report, result: tallies)
+        Self.scan(scan, .splitHour(merged), in: partition, bytesMax: scanBytesMax)
     }
 
     /// Adds the port if it is new; nil if there are too many.
@@ -101,7 +93,6 @@ struct PortTallies: Sendable {
             guard port.steps.count == steps.count, let index = index(of: port.id, stepCount: steps.count) else {
                 throw HistoryError.invalidResponse
             }
-            ports[index].name = ports[index].latestName.merged(with: port.latestName).name
             for (step, tally) in other.tallies[port.steps].enumerated() {
                 tallies[index * steps.count + step].merge(tally, of: steps[step])
             }
@@ -120,7 +111,7 @@ struct PortTallies: Sendable {
         return ranked.smallest(ranking.count) { $0.0 < $1.0 }.map { _, index in
             let port = ports[index]
             let figures = tallies[port.steps].enumerated().map { $1.figures(of: steps[$0]) }
-            return UsageRow(port: port.id, interfaceName: port.name, figures: figures, details: port.details.shortened)
+            return UsageRow(port: port.id, figures: figures, details: port.details.shortened)
         }
     }
 }
@@ -139,15 +130,13 @@ struct UsageRowsRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<[UsageRow]> {
         let agents = scan.filter.agents(among: context.addresses(scan.selection.agents))
-        var (rows, report) = context.scanPartitions(of: agents, into: [UsageRow]()) { partition in
+        let (rows, report) = context.scanPartitions(of: agents, into: [UsageRow]()) { partition in
             let part = PortTallies.scan(scan, .history(context), in: partition, bytesMax: PortTallies.scanBytesMax)
             let isDiscarded = part.report.isTruncated && partition.canSplit
             return Scanned(report: part.report, result: isDiscarded ? [] : part.result.rows(scan.steps, ranking))
         } merge: {
             $0 = ranking.top($0 + $1)
         }
-        let ports = DatedPorts(context, scan.selection)
-        for index in rows.indices { rows[index].interfaceName = rows[index].port.flatMap(ports.name) }
         return Scanned(report: report, result: rows)
     }
 }
@@ -161,9 +150,7 @@ struct UsageTalliesRequest: HistoryRequest {
 
     func respond(_ context: ScanContext) -> Scanned<PortTallies> {
         let all = PortTallies.scan(scan, .history(context), in: partition, bytesMax: PortTallies.messageBytesMax)
-        var tallies = all.report.isTruncated && partition.canSplit ? PortTallies() : all.result
-        let ports = DatedPorts(context, scan.selection)
-        for index in tallies.ports.indices { tallies.ports[index].name = ports.name(of: tallies.ports[index].id) }
+        let tallies = all.report.isTruncated && partition.canSplit ? PortTallies() : all.result
         return Scanned(report: all.report, result: tallies)
     }
 }
@@ -175,7 +162,6 @@ extension PortTallies: WireCodable {
         writer.write(unsigned: UInt64(ports.count))
         for port in ports {
             writer.write(port.id)
-            writer.write(port.name)
             writer.write(Array(tallies[port.steps]))
             writer.write(port.details)
         }
@@ -184,10 +170,10 @@ extension PortTallies: WireCodable {
     /// The result can only be merged into another.
     init(from reader: inout WireReader) throws(WireError) {
         for _ in 0..<(try reader.count(minimumBytes: 4)) {
-            let (id, name, start) = (try reader.value(PortID.self), try reader.value(String?.self), tallies.count)
+            let (id, start) = (try reader.value(PortID.self), tallies.count)
             tallies += try reader.value([UsageTally].self)
             let details: UsageDetails = try reader.value()
-            ports.append(Port(id: id, name: name, steps: start..<tallies.count, details: details))
+            ports.append(Port(id: id, steps: start..<tallies.count, details: details))
         }
     }
 }

@@ -133,6 +133,7 @@ def cluster_of(replicas):
 @pytest.mark.parametrize(
     ("replicas", "names"),
     [
+        (1, "rolling_restart"),
         (2, "rolling_restart"),
         (2, "rolling_restart renumber"),
         (2, "renumber_without_a_worker rolling_restart"),
@@ -172,8 +173,7 @@ def test_a_port_changes_its_customer_during_an_outage(directory):
             return {(one["agent"], one["dataSource"]): one["ifname"] for one in series["series"]}
 
         with replayed(capture(directory / "all.pcap", operations.sent)) as server:
-            # The parts of the hour before and after the outage are rounded separately.
-            wait_equal("the volumes", lambda: volumes(cluster.front), pytest.approx(volumes(server), rel=1e-3))
+            wait_equal("the volumes", lambda: volumes(cluster.front), volumes(server))
             equal("the names of the series", names_of_series(cluster.front), names_of_series(server))
 
 

@@ -1,5 +1,6 @@
 // Gives requests about the past the labels, links and hosts of their time.
 
+internal import Bytes
 package import Facts
 internal import History
 package import HTTPRouter
@@ -32,6 +33,8 @@ private struct RequestFacts: PastFactSource {
     func facts(for needs: FactNeeds, during interval: Range<Int64>) async throws -> PastFacts? {
         try await labels.past(of: request, during: interval).network?.facts(for: needs, request)
     }
+
+    func portNames(of agent: IPAddress) -> [UInt32: Dated<[String]>] { labels.monitor?.portNames(of: agent) ?? [:] }
 }
 
 extension RouteRequest {

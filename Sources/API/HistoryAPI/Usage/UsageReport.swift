@@ -40,7 +40,7 @@ struct UsageReport {
         omitsRows = result.omitsRows
         query = selection.query
         label = selection.label
-        let agents = Set(result.rows.compactMap { $0.details.address ?? $0.agent })
+        let agents = Set(result.rows.compactMap { $0.details.lastPort?.agent ?? $0.agent })
         let switchNames = Dictionary(
             uniqueKeysWithValues: agents.map { ($0, selection.past.network?.name(of: $0) ?? currentName($0)) }
         ).compactMapValues(\.self)
@@ -55,7 +55,8 @@ struct UsageReport {
         rows = result.rows.enumerated().map { index, row in
             let name =
                 selection.label == nil
-                ? (row.details.address ?? row.agent).map { switchNames[$0] ?? $0.description } : selection.values[index]
+                ? (row.details.lastPort?.agent ?? row.agent).map { switchNames[$0] ?? $0.description }
+                : selection.values[index]
             // A port of a breakdown counts only for some of the time.
             let coverage = selection.query.listsPeriods ? [] : row.total.coverageWarnings
             let found = row.details.warnings.texts
@@ -69,9 +70,9 @@ struct UsageReport {
     private static func portName(of row: UsageRow, past: [IPAddress: AssignedNames], current: AssignedNameTable)
         -> String?
     {
-        let ownName: String? = row.details.portName ?? row.interfaceName
+        let ownName: String? = row.interfaceName
         guard let agent = row.agent, let ifIndex = row.ifIndex else { return ownName }
-        let assigned: String? = past[row.details.address ?? agent]?.name(ofPort: ifIndex, ownNames: [ownName])
+        let assigned: String? = past[row.details.lastPort?.agent ?? agent]?.name(ofPort: ifIndex, ownNames: [ownName])
         return assigned ?? ownName ?? current[agent]?.name(ofPort: ifIndex, ownNames: [])
     }
 

@@ -7,16 +7,13 @@ struct MergedHour {
     /// The agent of a single port.
     private final class MergedAgent: RecordedAgent {
         let address: IPAddress
-        private let name: String?
         private let hasVirtualPort: Bool
 
         init(of piece: SplitPiece) {
             address = piece.key.recorded.agent
-            name = piece.recordedName
             hasVirtualPort = piece.isVirtual
         }
 
-        func recordedName(of ifIndex: UInt32) -> String? { name }
         func isVirtual(_ ifIndex: UInt32) -> Bool { hasVirtualPort }
     }
 
@@ -27,8 +24,6 @@ struct MergedHour {
     }
 
     let hour: Range<Int64>
-    /// The current names of the ports.
-    private(set) var names: [PortID: LatestName] = [:]
     private var pieces: [SplitPiece] = []
     /// The positions of the pieces with polls.
     private var indices: [SplitPiece.Key: Int] = [:]
@@ -68,15 +63,12 @@ struct MergedHour {
     }
 
     private mutating func add(_ piece: SplitPiece) throws {
-        let name = LatestName(name: piece.currentName, time: piece.lastPoll)
-        names[piece.key.port] = names[piece.key.port]?.merged(with: name) ?? name
         guard case .polls(var sums) = piece.traffic else { return pieces.append(piece) }
         guard sums.hour == hour else { throw HistoryError.invalidResponse }
         guard let index = indices[piece.key], case .polls(let known) = pieces[index].traffic else {
             indices[piece.key] = pieces.count
             return pieces.append(piece)
         }
-        pieces[index].recordedName = pieces[index].latestName.merged(with: piece.latestName).name
         sums.merge(known)
         pieces[index].traffic = .polls(sums)
         if piece.isVirtual { pieces[index].isVirtual = true }

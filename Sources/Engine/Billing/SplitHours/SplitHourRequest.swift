@@ -26,11 +26,10 @@ struct SplitHourRequest: HistoryRequest {
     func respond(_ context: ScanContext) -> Scanned<[SplitPiece]> {
         var pieces: [SplitPiece] = []
         var report = ScanReport()
-        let ports = DatedPorts(context, scan.selection)
         var isTruncated: Bool = false
         report.unreadable = read(context, isCancelled: { isTruncated || context.isCancelled() }) { piece, traffic in
             isTruncated = pieces.count == countMax
-            if !isTruncated { pieces.append(SplitPiece(piece, traffic, currentName: ports.name(of: piece.port))) }
+            if !isTruncated { pieces.append(SplitPiece(piece, traffic)) }
         }
         report.isTruncated = isTruncated
         return Scanned(report: report, result: isTruncated && partition.canSplit ? [] : pieces)

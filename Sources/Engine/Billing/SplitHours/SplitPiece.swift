@@ -22,17 +22,7 @@ struct SplitPiece: Sendable {
     /// The times of the hour in which the port had the recorded address and ifIndex, as far as the host knows.
     var read: Intervals
     var traffic: Traffic
-    /// The port's name at that time, and now.
-    var recordedName: String?, currentName: String?
     var isVirtual: Bool
-
-    /// 0 if it has none.
-    var lastPoll: Int64 {
-        guard case .polls(let sums) = traffic else { return 0 }
-        return sums.polledTimes?.upperBound ?? 0
-    }
-
-    var latestName: LatestName { LatestName(name: recordedName, time: lastPoll) }
 }
 
 extension SplitPiece {
@@ -52,12 +42,11 @@ extension SplitPiece {
         return piece
     }
 
-    init(_ piece: UsagePiece, _ traffic: Traffic, currentName: String?) {
+    init(_ piece: UsagePiece, _ traffic: Traffic) {
         let ifIndex: UInt32 = piece.hour.ifIndex
         let recorded = PortID(agent: piece.agent.address, ifIndex: ifIndex)
         self.init(
             key: Key(port: piece.port, recorded: recorded, times: piece.times), read: piece.read, traffic: traffic,
-            recordedName: piece.agent.recordedName(of: ifIndex), currentName: currentName,
             isVirtual: piece.agent.isVirtual(ifIndex))
     }
 }
@@ -71,16 +60,13 @@ extension SplitPiece: WireCodable {
         writer.write(interval: key.times)
         writer.write(read)
         writer.write(traffic)
-        writer.write(recordedName)
-        writer.write(currentName)
         writer.write(isVirtual)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(
             key: Key(port: try reader.value(), recorded: try reader.value(), times: try reader.interval()),
-            read: try reader.value(), traffic: try reader.value(), recordedName: try reader.value(String?.self),
-            currentName: try reader.value(String?.self), isVirtual: try reader.value())
+            read: try reader.value(), traffic: try reader.value(), isVirtual: try reader.value())
     }
 }
 

@@ -1,7 +1,7 @@
 // The labels, links and hosts of a past interval.
 
 internal import AgentCoverage
-internal import Bytes
+package import Bytes
 internal import Clocks
 internal import Definitions
 package import Facts
@@ -37,6 +37,11 @@ extension LabelMonitor {
             network.precedes(.truncated)
             ? "the oldest were deleted at their size limit" : facts.incompleteness(during: interval)
         return Past(network: network, warning: reason.map { "earlier labels, links and hosts may be missing: \($0)" })
+    }
+
+    /// By the ifIndex of each time; empty while the facts are not loaded.
+    package nonisolated func portNames(of agent: IPAddress) -> [UInt32: Dated<[String]>] {
+        facts.loaded?.recorder.portNames(of: agent) ?? [:]
     }
 
     /// The current table, and in it also the addresses that were shared during an interval.

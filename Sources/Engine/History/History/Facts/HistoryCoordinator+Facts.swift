@@ -22,6 +22,8 @@ package struct FactNeeds: Sendable {
 package protocol PastFactSource: Sendable {
     /// nil if only the current state is available.
     func facts(for needs: FactNeeds, during interval: Range<Int64>) async throws -> PastFacts?
+    /// By the ifIndex of each time; empty while the facts are not loaded.
+    func portNames(of agent: IPAddress) -> [UInt32: Dated<[String]>]
 }
 
 /// The history of a worker or an archive, as a store of facts.

@@ -30,12 +30,12 @@ package struct DatedPorts: Sendable {
     }
 
     /// The ports that a host has recorded, joined with what the leader has sent with a query.
-    package init(_ context: ScanContext, _ selection: Selection) {
+    init(_ context: ScanContext, identities: IdentityHistory) {
         self = context.recordedPorts
-        guard !selection.identities.uses.isEmpty else { return }
+        guard !identities.uses.isEmpty else { return }
         let listening = ListeningTimes(context.store)
         let timeline = context.store.state.withLock { $0.metadata.timeline }
-        for use in selection.identities.uses {
+        for use in identities.uses {
             let recordedUntil: Int64? = listening[use.address].last.map {
                 $0.upperBound - timeline.span(at: $0.lowerBound).offset
             }
@@ -81,7 +81,7 @@ package struct DatedPorts: Sendable {
     // MARK: Current ports
 
     /// The last known name of a port, which is given with its current address and ifIndex.
-    package func name(of port: PortID) -> String? {
+    func name(of port: PortID) -> String? {
         let tenancies: [Tenancy] = byCurrentAddress[port.agent] ?? []
         let hasOutdatedNames: Bool = tenancies.contains { !$0.use.hasEnded && $0.missed != nil }
         if !hasOutdatedNames, let name = names(at: port.agent).lastName(of: port.ifIndex) { return name }

@@ -58,6 +58,8 @@ struct HourSums: ~Copyable {
     private let countedSlots: Range<Int>
     /// By port.
     private var excessive: [Int: [PortSums.ExcessivePoll]] = [:]
+    /// By port: the speed of the polls just before the counted slots.
+    private var earlierMegabits: [Float] = []
 
     /// - Parameter counted: the part of the hour that is wanted.
     init(hour: Range<Int64>, counted: Range<Int64>, expectedPorts: Int = 0) {
@@ -72,6 +74,7 @@ struct HourSums: ~Copyable {
     /// - Returns: its number.
     mutating func addPort() -> Int {
         ports.append(PortSums.Activity())
+        earlierMegabits.append(0)
         for _ in countedSlots { slots.append(PortSums.Slot()) }
         return ports.count - 1
     }
@@ -80,6 +83,13 @@ struct HourSums: ~Copyable {
         var sums = PortSums(hour: hour, activity: ports[port], excessive: excessive[port] ?? [])
         let first: Int = port * countedSlots.count - countedSlots.lowerBound
         for slot in countedSlots { sums.slots[slot] = slots[first + slot] }
+        // After a move, another host has the earlier polls. So their speed applies only where it explains a poll.
+        let slot: Int = countedSlots.lowerBound
+        guard let capacity = PortRates.capacity(megabits: earlierMegabits[port]) else { return sums }
+        let isExplained: Bool = sums.excessive.contains { poll in
+            poll.rates.larger <= capacity && PortHour.slots(of: hour, overlapping: poll.counted).contains(slot)
+        }
+        if isExplained { sums.activity.megabits[slot] = max(sums.activity.megabits[slot], earlierMegabits[port]) }
         return sums
     }
 
@@ -97,10 +107,13 @@ struct HourSums: ~Copyable {
         var numbers = allNumbers.mutableSpan
         var allPorts = exchange(&self.ports, with: [])
         var ports = allPorts.mutableSpan
+        let start: Int64 = hour.lowerBound + Int64(countedSlots.lowerBound) * PortHour.slotLength
         for run in polls.runs {
             // The speed may have lasted into the next poll.
             let lasting = run.from..<run.until + min(run.until - run.from, PortHour.slotLength)
-            let slots = PortHour.slots(of: hour, overlapping: lasting)
+            let isEarlier: Bool = run.until <= start
+            let slots: Range<Int> = isEarlier ? 0..<0 : PortHour.slots(of: hour, overlapping: lasting)
+            let lastsIntoSlots: Bool = isEarlier && lasting.contains(start)
             for row in run.start..<run.end where numbers[row] != UsagePolls.noPort {
                 let port = Int(numbers[row])
                 let rates = PortRates(
@@ -111,6 +124,7 @@ struct HourSums: ~Copyable {
                     continue
                 }
                 Self.note(rates, in: slots, of: &ports[port])
+                if lastsIntoSlots { earlierMegabits[port] = max(earlierMegabits[port], rates.megabits) }
                 let isExcessive = rates.larger > PortRates.capacity(megabits: rates.megabits) ?? .infinity
                 guard isExcessive, excessive[port, default: []].count <= PortSums.excessiveMax else { continue }
                 let interval = run.from..<run.until

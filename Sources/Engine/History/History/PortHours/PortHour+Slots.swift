@@ -48,7 +48,9 @@ extension PortHour {
         let first = PortHour.slots.first { covers[$0].seconds > 0 } ?? 0
         let slot = PortHour.slots(overlapping: PortHour.interval(at: time))[first]
         if let known = covers[first].coveredTime(in: slot) { return known }
-        let isOnlyAtStart = first == 0 && PortHour.slots.dropFirst().allSatisfy { covers[$0].seconds == 0 }
-        return isOnlyAtStart ? start : start + Int64(first + 1) * PortHour.slotLength
+        let isOnlySlot: Bool = PortHour.slots.count { covers[$0].seconds > 0 } == 1
+        guard isOnlySlot else { return slot.upperBound }
+        // The poll across a renumbering is left out, which leaves room for the rounding of a position.
+        return covers[first].latestStart(in: slot) ?? (first == 0 ? start : slot.upperBound)
     }
 }

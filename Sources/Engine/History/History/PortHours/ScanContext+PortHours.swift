@@ -31,16 +31,16 @@ extension ScanContext {
             visit(entry.agent, interval, rows.count / PortHour.byteCount) { rows[row: $0] }
         }
         let builder = PortHourBuilder(snapshot: snapshot, profiles: profiles, ports: recordedPorts)
-        for range in wanted.subtracting(stored).ranges {
-            var hour = PortHour.interval(at: range.lowerBound)
-            while hour.overlaps(range), !isCancelled() {
+        // An hour is computed once, whatever this host lacks of it, because rates are rounded relative to its peak.
+        for range in Intervals(interval).subtracting(snapshot.usageTimes).ranges {
+            let pending: Intervals = wanted.clamped(to: range)
+            for hour in PortHour.hours(overlapping: pending) where !isCancelled() {
                 let slots: Range<Int64> = PortHour.computedSlots(of: hour, for: range)
                 let damaged = builder.build(slots, agents: agents, in: partition, isCancelled: isCancelled) {
                     agent, hours in
-                    visit(agent, hour.clamped(to: range), hours.count) { hours[$0] }
+                    for times in pending.clamped(to: hour).ranges { visit(agent, times, hours.count) { hours[$0] } }
                 }
                 unreadable.formUnion(damaged)
-                hour = hour.shifted(by: PortHour.length)
             }
         }
         return unreadable

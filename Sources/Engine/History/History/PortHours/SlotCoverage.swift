@@ -71,6 +71,12 @@ struct SlotCoverage: BitwiseCopyable, Equatable {
         return min(part.lowerBound + Int64(part.count / 2), slot.upperBound - 1)
     }
 
+    /// The latest time at which a part in the middle of a slot may have begun; nil for any other part.
+    func latestStart(in slot: Range<Int64>) -> Int64? {
+        guard position > 1, position != Self.positionAtEnd else { return nil }
+        return part(of: slot).lowerBound + Int64(Self.secondsPerPosition) * second / 2
+    }
+
     /// The covered seconds that fall into some times of a slot. Those of all times that are read add up, although the
     /// part is known only roughly.
     @inline(__always)

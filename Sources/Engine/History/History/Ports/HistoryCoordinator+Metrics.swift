@@ -56,6 +56,8 @@ private struct MetricQueryRun {
         let coverage = plan.coverage(steps, unreadable: report.unreadable)
         let unpolledOfAll = query.terms.contains { $0.aggregation != nil } ? try await unpolled(plan, ports: nil) : []
         let unpolledOfSingle = top.joined().isEmpty ? [] : try await unpolled(plan, ports: top)
+        var naming = PortNaming(plan)
+        let names: [PortID: PortName] = try await naming.latestNames(of: Set(top.joined()))
 
         var result = HistoryMetrics()
         var number = 0
@@ -78,7 +80,7 @@ private struct MetricQueryRun {
                 let means = single.points[(number * steps.count)...].prefix(steps.count)
                 let total = means.reduce(into: Mean()) { $0.merge($1) }
                 var series = PortSeries(term: index, port: (port.agent, port.ifIndex))
-                series.interfaceName = single.names[number]
+                series.interfaceName = names[port]?.assigned ?? names[port]?.own
                 series.mean = total.value
                 series.seconds = total.seconds.value
                 series.maximum = total.isEmpty ? nil : total.maximum

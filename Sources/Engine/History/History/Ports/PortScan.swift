@@ -150,22 +150,13 @@ struct PortScan: Sendable {
     /// The steps of the first series, then those of the second, and so on.
     var points: [Mean]
     var totals = PortTotals(termCount: 0)
-    /// The interface name of each series of a single port.
-    var names: [String?] = []
 
     mutating func merge(_ other: PortScan) throws {
-        guard other.points.count == points.count, other.names.count == names.count,
-            other.totals.termCount == totals.termCount
-        else { throw HistoryError.invalidResponse }
-        names = names.indices.map { latestName(of: $0).merged(with: other.latestName(of: $0)).name }
+        guard other.points.count == points.count, other.totals.termCount == totals.termCount else {
+            throw HistoryError.invalidResponse
+        }
         points.merge(other.points)
         totals.merge(other.totals)
-    }
-
-    private func latestName(of series: Int) -> LatestName {
-        let stepCount: Int = points.count / names.count
-        let last: Int? = points[(series * stepCount)...].prefix(stepCount).lastIndex { !$0.isEmpty }
-        return LatestName(name: names[series], time: Int64(last ?? -1))
     }
 }
 
@@ -216,7 +207,6 @@ extension PortTotal: WireCodable {
 extension PortScan: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(points)
-        writer.write(names)
         writer.write(totals.termCount)
         writer.write(totals.ports)
         writer.write(totals.cells)
@@ -224,7 +214,6 @@ extension PortScan: WireCodable {
 
     init(from reader: inout WireReader) throws(WireError) {
         points = try reader.value()
-        names = try reader.value()
         totals = PortTotals(termCount: try reader.integer(in: 0...HistoryMetricsQuery.termsMax))
         _ = totals.positions(of: try reader.value())
         let cells: [PortTotal] = try reader.value()

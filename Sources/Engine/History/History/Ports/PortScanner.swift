@@ -74,6 +74,6 @@ struct PortScanner: Sendable {
         let portCount = ports?.joined().count
         return PortScan(
             points: Array(repeating: Mean(), count: (portCount ?? terms.count) * steps.count),
-            totals: PortTotals(termCount: terms.count), names: Array(repeating: nil, count: portCount ?? 0))
+            totals: PortTotals(termCount: terms.count))
     }
 }

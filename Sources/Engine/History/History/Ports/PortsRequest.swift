@@ -1,7 +1,6 @@
 // The scan of port counters in one process: the totals of each port, and series of single ports or of all together.
 
 package import Bytes
-internal import Labels
 internal import QueryScope
 internal import SFlow
 internal import Vectors
@@ -37,8 +36,6 @@ struct PortsRequest: HistoryRequest {
 
     static let number: UInt8 = 3
 
-    var namedAgents: AgentSelector? { ports.map { .listed(addresses: Set($0.joined().map(\.agent)), names: []) } }
-
     var seriesCount: Int { ports?.joined().count ?? terms.count }
 
     func respond(_ context: ScanContext) -> Scanned<PortScan> { respond(context, partition: nil) }
@@ -71,16 +68,11 @@ struct PortsRequest: HistoryRequest {
             }
         }
         report.isTruncated = totals.isFull
-        let datedPorts = DatedPorts(context, selection)
-        let names: [String?] = (ports ?? []).joined().map { port in
-            let ownName: String? = datedPorts.name(of: port)
-            return context.assignedNames[port.agent]?.name(ofPort: port.ifIndex, ownNames: [ownName]) ?? ownName
-        }
         var points = means.points
         if steps.count == 1 {
             for (cell, total) in totals.cells.enumerated() { points[cell % terms.count].merge(total.mean) }
         }
-        return Scanned(report: report, result: PortScan(points: points, totals: totals, names: names))
+        return Scanned(report: report, result: PortScan(points: points, totals: totals))
     }
 
     private func add(

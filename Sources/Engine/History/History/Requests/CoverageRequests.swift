@@ -78,7 +78,7 @@ struct CoverageRequest: HistoryRequest {
         func windows(of times: Intervals) -> [CoverageReader.Window] {
             timeline.visible.flatMap { span in times.clamped(to: span.interval).ranges.map { ($0, span.offset) } }
         }
-        let ports = DatedPorts(context, selection)
+        let ports = DatedPorts(context, identities: selection.identities)
         let listed = context.recordedAddresses(selection)
         let needsNode = [.topology, .edge, .core].contains(selection.agents)
         let now = context.store.seen?.upperBound ?? floor

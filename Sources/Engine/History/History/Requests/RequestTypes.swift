@@ -6,5 +6,6 @@ package enum RequestTypes {
         DatagramsRequest.self, SampleRowsRequest.self, PinRequest.self, ArchiveListRequest.self, StorageRequest.self,
         FactPagesRequest.self, ReportedDevicesRequest.self, LAGChangesRequest.self, CoverageRequest.self,
         SubAgentStatusRequest.self, RetireSubAgentRequest.self, MissingDatabasesRequest.self, BackupRequest.self,
+        PortNamesRequest.self,
     ]
 }

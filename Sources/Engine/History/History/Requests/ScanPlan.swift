@@ -45,7 +45,7 @@ package struct ScanPlan: Sendable {
     /// The times that any host holds of any needed shard.
     package private(set) var held = Intervals()
     /// For each needed shard, the times that no host holds.
-    private var missing: [Int: Intervals] = [:]
+    private(set) var missing: [Int: Intervals] = [:]
     /// The times of which scans could not read some shards or agents, and the number of such scans.
     private(set) var excluded = Intervals(), exclusionCount = 0
     /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive
@@ -54,19 +54,21 @@ package struct ScanPlan: Sendable {
     /// By needed shard: the times at which even its fullest replica is known to lack datagrams.
     private(set) var incomplete: [Int: Intervals] = [:]
     private let shardCount: Int
-    private var surveys: Surveys
+    private(set) var surveys: Surveys
     /// The hosts of `parts`, by their index in `surveys`.
     private var plannedHosts: [Int: PlannedHost] = [:]
     /// By shard; see ``HourOwners/undividedHours``.
-    package private(set) var undividedHours: [Int: Intervals] = [:]
+    package internal(set) var undividedHours: [Int: Intervals] = [:]
     /// By shard; see ``HourOwners/approximateHours``.
-    private var approximateHours: [Int: Intervals] = [:]
+    var approximateHours: [Int: Intervals] = [:]
+    /// By shard; see ``hasInterruptedHour(of:in:)``.
+    var interruptedHours: [Int: Intervals] = [:]
     /// By host, and then by shard; see ``Selection/splitHours``.
-    private var splitHours: [Int: [Int: Intervals]] = [:]
+    var splitHours: [Int: [Int: Intervals]] = [:]
     private let agents: AgentSelector
     private let needed: Set<Int>
-    private let interval: Range<Int64>
-    private let identities: IdentityHistory
+    let interval: Range<Int64>
+    let identities: IdentityHistory
     private let facts: PastFacts?
     /// The work of the level that is read, and of each finer one.
     package private(set) var plannedCost = 0.0
@@ -157,53 +159,7 @@ package struct ScanPlan: Sendable {
         return (times, shares.map { $0.read / max(1, $0.held) })
     }
 
-    package func hasApproximateHour(of agents: Set<IPAddress>, in times: Range<Int64>) -> Bool {
-        if overlaps(approximateHours, of: agents, times) { return true }
-        return identities.uses.contains { use in
-            let isSelected: Bool = agents.contains(use.currentAddress) || agents.contains(use.address)
-            return isSelected && changesInSplitHour(use, within: times)
-        }
-    }
-
-    /// Each host matches its own polls with the times of an address, so the parts of such an hour may not fit together.
-    private func changesInSplitHour(_ use: AddressUse, within times: Range<Int64>) -> Bool {
-        let shard: Int = Selection.shard(of: use.address, count: shardCount)
-        return [use.interval.lowerBound, use.left].contains { change in
-            let isSplit: Bool = splitHours.values.contains { $0[shard]?.contains(change) == true }
-            return isSplit && PortHour.interval(at: change).overlaps(times)
-        }
-    }
-
     var timesWithLosses: Intervals { incomplete.values.reduce(outages) { $0.union($1) } }
-
-    package func lacksDatagrams(of agents: Set<IPAddress>, in times: Range<Int64>) -> Bool {
-        overlaps(incomplete, of: agents, times)
-    }
-
-    private func overlaps(_ byShard: [Int: Intervals], of agents: Set<IPAddress>, _ times: Range<Int64>) -> Bool {
-        guard !byShard.isEmpty else { return false }
-        return identities.recordedAddresses(of: agents).contains { address in
-            byShard[Selection.shard(of: address, count: shardCount)]?.overlaps(times) ?? false
-        }
-    }
-
-    /// Sets `splitHours`.
-    private mutating func assignHoursOfUsage(_ times: inout [[Intervals]], among all: [ShardPreference.Candidate]) {
-        splitHours = [:]
-        undividedHours = [:]
-        approximateHours = [:]
-        guard surveys.count > 1, surveys.contains(where: \.survey.isForBill) else { return }
-        for (shard, candidates) in Dictionary(grouping: all, by: \.recorded.shard) {
-            let owners = HourOwners(times.map { $0[shard] }, candidates: candidates, surveys: surveys, in: interval)
-            if !owners.undividedHours.isEmpty { undividedHours[shard] = owners.undividedHours }
-            if !owners.approximateHours.isEmpty { approximateHours[shard] = owners.approximateHours }
-            for host in surveys.indices {
-                times[host][shard] = owners.times[host]
-                let hours: Intervals = owners.splitHours(of: host)
-                if !hours.isEmpty { splitHours[host, default: [:]][shard] = hours }
-            }
-        }
-    }
 
     private mutating func makeParts(_ times: [[Intervals]], level: Int) {
         parts = []
@@ -229,6 +185,25 @@ package struct ScanPlan: Sendable {
         }
         for index in parts.indices { parts[index].selection.sharedShards = shared }
     }
+
+    /// The hosts that are recording now, each shard with one of them. A replica may lag, so primaries are preferred.
+    var owners: [(host: any HistoryHost, shards: Set<Int>, identities: IdentityHistory)] {
+        var hostOfShard: [Int: Int] = [:]
+        for (index, one) in surveys.enumerated() {
+            let open: [RecordedInterval] = one.survey.ownershipIntervals.filter(\.isOpen)
+            for owned in open.divided(from: one.survey.shardCount, into: shardCount) {
+                if owned.isPrimary || hostOfShard[owned.shard] == nil { hostOfShard[owned.shard] = index }
+            }
+        }
+        return Dictionary(grouping: hostOfShard, by: \.value).map { index, shards in
+            (
+                surveys[index].host, Set(shards.map(\.key)),
+                plannedHosts[index]?.selection.identities ?? IdentityHistory()
+            )
+        }
+    }
+
+    func shard(of agent: IPAddress) -> Int { Selection.shard(of: agent, count: shardCount) }
 
     var level: Int { finerCosts.count }
     var canBeRefined: Bool { !finerCosts.isEmpty }

@@ -207,7 +207,7 @@ package struct ScannedAgents {
         _ context: ScanContext, _ selection: Selection, pins: [IPAddress: HistorySnapshot.AgentPins] = [:],
         partition: AgentPartition = .all
     ) {
-        ports = DatedPorts(context, selection)
+        ports = DatedPorts(context, identities: selection.identities)
         self.partition = partition
         self.context = context
         self.selection = selection
