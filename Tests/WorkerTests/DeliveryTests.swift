@@ -78,7 +78,8 @@ private final class ReceivingWorker {
         await worker.adopt(epoch: 2, primaries: [0, 1])
         await worker.receive(at: 20, shard: 1)
         await worker.receive(at: 40)
-        #expect(try await worker.incompleteTimes() == [20..<30])
+        // The shard has no other host here, so its gap continues after it has left at 30.
+        #expect(try await worker.incompleteTimes() == [20..<40])
     }
 
     @Test func aDatagramThatIsTooLateToBeRecordedIsAGap() async throws {

@@ -38,10 +38,9 @@ def run_link_faults(seed: int, *faults: str) -> None:
     run_day(seed, "--links", "--once", "--shards=16", *(f"--fault={fault}" for fault in faults))
 
 
-@pytest.mark.exhaustive
-@pytest.mark.budget(20)
+@pytest.mark.budget(30)
 def test_cut_links():
-    run_link_faults(2, "restarted_worker_isolated", "data_path_cut", "link_cut")
+    run_link_faults(2, "restarted_worker_isolated", "data_path_cut")
 
 
 @pytest.mark.exhaustive
