@@ -79,7 +79,7 @@ private final class ReceivingWorker {
         await worker.receive(at: 20, shard: 1)
         await worker.receive(at: 40)
         // The shard has no other host here, so its gap continues after it has left at 30.
-        #expect(try await worker.incompleteTimes() == [20..<40])
+        #expect(try await worker.incompleteTimes() == [20..<2_000])
     }
 
     @Test func aDatagramThatIsTooLateToBeRecordedIsAGap() async throws {

@@ -46,6 +46,9 @@ package struct AddressUse: Equatable, Sendable {
     package var isOnlyAddress: Bool { !hasEnded && interval.lowerBound == 0 }
     package var isReused: Bool { interval.upperBound < .max }
 
+    /// When the switch came, got other ifIndexes, and left.
+    package var changeTimes: [Int64] { [interval.lowerBound] + renumberings.map(\.period.upperBound) + [left] }
+
     /// Whether any data of an interval has another address or ifIndex now.
     package func affects(_ times: Range<Int64>) -> Bool {
         let lastChange = hasEnded ? left : max(interval.lowerBound, renumberings.last?.period.upperBound ?? 0)

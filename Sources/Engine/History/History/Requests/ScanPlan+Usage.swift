@@ -13,10 +13,11 @@ extension ScanPlan {
         }
     }
 
-    /// Each host matches its own polls with the times of an address, so the parts of such an hour may not fit together.
+    /// Each host matches its own polls with the times of an address or an ifIndex, so the parts of such an hour may not
+    /// fit together.
     private func changesInSplitHour(_ use: AddressUse, within times: Range<Int64>) -> Bool {
         let shard: Int = self.shard(of: use.address)
-        return [use.interval.lowerBound, use.left].contains { change in
+        return use.changeTimes.contains { change in
             let isSplit: Bool = splitHours.values.contains { $0[shard]?.contains(change) == true }
             return isSplit && PortHour.interval(at: change).overlaps(times)
         }
