@@ -14,16 +14,24 @@ final class IngestSources: Sendable {
         var history: HistoryStore?
         /// The roster's nodes when absences were last recorded.
         var expected: Set<UInt64> = []
+        /// By how much each node's clock is ahead. It follows the leader's, and that of a worker does not.
+        var clockLeads: [UInt64: Int64] = [:]
 
         mutating func recordAbsences() {
-            let (earlier, now) = (expected, SteadyClock.now)
+            let earlier: Set<UInt64> = expected
             expected = roster.expected
-            for node in earlier.subtracting(expected) { history?.note(.givenUp(at: now), of: node) }
-            for node in roster.missing(now: monotonicNow) { history?.note(.awaited(until: now), of: node) }
+            for node in earlier.subtracting(expected) { history?.note(.givenUp(at: time(of: node)), of: node) }
+            for node in roster.missing(now: monotonicNow) { history?.note(.awaited(until: time(of: node)), of: node) }
+            for node in clockLeads.keys where !expected.contains(node) { clockLeads[node] = nil }
         }
+
+        private func time(of node: UInt64) -> Int64 { SteadyClock.now + (clockLeads[node] ?? 0) }
     }
 
     private let state = Mutex(State())
+
+    /// A day. Unit: nanoseconds.
+    private static let clockLeadMax: Int64 = 86_400_000_000_000
 
     var connected: ConnectedIngestNodes { state.withLock { $0.streams.mapValues(\.name) } }
     var missingCount: Int { state.withLock { $0.roster.missingCount(now: monotonicNow) } }
@@ -54,8 +62,11 @@ final class IngestSources: Sendable {
         state.withLock { $0.roster.follow(listed, connected: Set($0.streams.keys), now: monotonicNow) }
     }
 
-    func heard(_ incarnation: UInt64, isMapOutdated: Bool) {
+    /// - Parameter time: by the clock of that node.
+    func heard(_ incarnation: UInt64, announcing time: Int64, isMapOutdated: Bool) {
         state.withLock { state in
+            let now: Int64 = SteadyClock.now
+            state.clockLeads[incarnation] = min(max(time, now) - now, Self.clockLeadMax)
             state.roster.heard(incarnation, now: monotonicNow)
             state.roster.noteMap(of: incarnation, isOutdated: isMapOutdated, now: monotonicNow)
         }

@@ -81,7 +81,7 @@ extension WorkerNode: StreamAcceptor {
             switch header.kind {
             case .datagrams: read.append((batch, header))
             case .time:
-                sources.heard(ingest, isMapOutdated: header.epoch < running.requiredEpoch)
+                sources.heard(ingest, announcing: header.time, isMapOutdated: header.epoch < running.requiredEpoch)
                 running.batches.giveBack(batch)
                 passOn()
                 running.resumeHistoryOwnership(sentUnder: header.epoch, at: ShardExecutor.clockTime(announcing: header.time))

@@ -9,8 +9,8 @@ struct StopWatchdog: Sendable {
     let history: HistoryService?
     let logger: Logger
 
-    /// Time for the parts that do not need the history's disk.
-    private static let stalledSecondsMax = 3
+    /// Time for the parts that do not need the history's disk, and for a disk that is only slow.
+    private static let stalledSecondsMax = 12
     /// For other disks, whose operations nobody measures. A service manager usually kills the process earlier.
     private static let secondsMax = 120
 
