@@ -18,6 +18,13 @@ import Testing
         #expect(found == ["The link from ingest node i to w is cut. Results lack datagrams of that node."])
     }
 
+    @Test func aSilentAgentIsNotBlamedWhileAnIngestNodeIsMissing() throws {
+        let look = try serverLook(
+            agents: [agent("10.0.0.1"), agent("10.0.0.2", #""lastSeen": 95000"#)],
+            cluster: #"{"role": "coordinator", "leader": "c0", "missingIngestNodes": ["i"]}"#)
+        #expect(AgentJudgement(before: look, now: look).findings().map(\.weight) == [.hint])
+    }
+
     @Test func aNodeThatNobodyHearsMayBeDownOrCutOff() throws {
         let found = try findings(#""missingIngestNodes": ["i"]"#)
         #expect(

@@ -40,6 +40,12 @@ package final class Completeness: Sendable {
 
     package func note(missingIngestNodes count: Int) { _ = missingIngest.max(count, ordering: .relaxed) }
 
+    /// Adopts what a host has noted about itself while it responded.
+    package func include(_ other: Completeness) {
+        note(missingIngestNodes: other.missingIngestNodes)
+        for (host, dropped) in other.drops.withLock({ $0 }) { note(dropped, by: host) }
+    }
+
     /// Numbers of agents and flows that the answer lacks because a process was short of memory, as a header has them;
     /// nil if there are none.
     package var droppedText: String? {

@@ -47,9 +47,9 @@ extension QueryCoordinator {
         var found = Found<Answer>()
         var asked = hosts.hosts
         while !asked.isEmpty {
-            let results = try await askAll(asked) { host -> (any ShardHost, Result<Answer, HostUnavailable>) in
+            let results = try await askAll(asked) { host -> (any ShardHost, Result<[Answer], HostUnavailable>) in
                 do {
-                    return (host, .success(try await question(host)))
+                    return (host, .success(try await self.fullestAnswers(for: host, question)))
                 } catch let error as HostUnavailable {
                     return (host, .failure(error))
                 }
@@ -57,9 +57,9 @@ extension QueryCoordinator {
             asked = []
             for (host, result) in results {
                 switch result {
-                case .success(let answer):
+                case .success(let answers):
                     if let dropped = host.recentlyDropped { Completeness.current?.note(dropped, by: "") }
-                    found.answers.append(answer)
+                    found.answers += answers
                     found.shardCount += host.shardCount
                 case .failure(let error):
                     asked += host.alternatives

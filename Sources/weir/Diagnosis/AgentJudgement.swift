@@ -110,6 +110,11 @@ package struct AgentJudgement: Sendable {
     private func silent(_ agents: [ServerLook.Agent]) -> Finding? {
         let silent = agents.filter(now.isSilent).sorted { $0.silence > $1.silence }
         guard let first = silent.first else { return nil }
+        guard !now.dataPath.lacksDatagrams else {
+            return .hint(
+                "No recent datagrams of \(listed(silent.map(\.name))) have reached the workers.",
+                advice: "Fix the ingest node or link first: these agents may be sending to it.")
+        }
         let others = now.agents.count + now.unlisted.count - silent.count
         let advice =
             others == 0

@@ -24,6 +24,8 @@ struct DataPathJudgement: Sendable {
     }
 
     var hasFaultyLinks: Bool { !links.isEmpty }
+    /// Any agent may then seem to be silent, or to lose samples.
+    var lacksDatagrams: Bool { !missingNodes.isEmpty }
 
     /// Whether a cut link explains this node's symptoms, so that the node itself is not to blame.
     func explains(_ name: String) -> Bool { links.contains { $0.isCut && $0.source == name } }

@@ -56,6 +56,7 @@ package enum WarningDiagnosis {
         let lacksTraffic = look.lastingWarnings.contains(where: \.kind.lacksTraffic)
         let explained = AgentJudgement(before: look, now: look).agentsWithLoss
         return look.lastingWarnings.compactMap { warning in
+            if warning.kind.lacksTraffic, look.dataPath.lacksDatagrams { return nil }
             guard !warning.agents.isEmpty else {
                 // Missing traffic is part of the unknown share.
                 let isConsequence = warning.kind == .unknownRoles && lacksTraffic

@@ -2,7 +2,7 @@
 it is not."""
 
 from weirtest.clusters import *
-from weirtest.partitions import partitionable
+from weirtest.partitions import ETCD, partitionable
 from weirtest.traffic import Traffic
 
 from cluster.test_event_losses import AGENTS, THRESHOLD, events
@@ -70,6 +70,21 @@ def test_a_worker_loses_the_ingest_node():
         link = {"from": "ingest-1", "to": "worker-2", "state": "cut"}
         wait_until("the status names the link", lambda: link in front.status()["faultyLinks"], 30)
         wait_until("so does the diagnosis", lambda: "ingest node ingest-1 to worker-2 is cut" in findings(front), 30)
+
+
+def test_the_replica_responds_while_shards_cannot_move():
+    with partitionable(workers=2, replicas=2, options=OPTIONS) as cluster:
+        front = cluster.front
+        cluster.add_ingest("ingest-1")
+        wait_for_datagrams(cluster, "ingest-1", 1)
+        cluster.cut(front.name, ETCD)
+        wait_equal("the store is lost", lambda: front.ask("/cluster/json").status, 503, 30)
+        cluster.cut("ingest-1", "worker-2")
+        agents = {f"10.0.2.{number}" for number in range(1, 33)}
+        for agent in agents:
+            cluster.send("ingest-1", datagram(agent, 1, counters_sample(1, 0, 1, generic_interface(1))))
+        wait_until("the agents of both workers are listed", lambda: agents <= set(front.json("/agents/json")), 30)
+        wait_equal("and no mark is needed", lambda: mark(front), None, 30)
 
 
 def test_an_ingest_node_is_cut_off():

@@ -47,7 +47,7 @@ def test_queries_read_the_replica(directory):
         equal("later queries", [read() for _ in range(12)], [sender.expected] * 12)
         wait_equal("the fault is reported", lambda: storage_is_up(cluster.front), {"disk": False}, 30)
         error = cluster.front.json("/history/json")["diskError"]
-        equal("with its cause", error, f"the disk of {directory / 'worker-1'} does not respond")
+        equal("with its cause", error, f"worker-1: the disk of {directory / 'worker-1'} does not respond")
 
         disk.repair()
         wait_equal("the disk works again", lambda: cluster.front.json("/history/json").get("diskError"), None)

@@ -66,7 +66,9 @@ package final class HistoryCoordinator: Sendable {
     package func status() async throws -> HistoryStatus {
         let surveys = try await survey(.status)
         let plan = ScanPlan(surveys, agents: .all, interval: past, outages: await outages(), costMax: nil)
-        let statuses = surveys.compactMap { $0.host is ArchiveHost ? $0.survey.status?.archived : $0.survey.status }
+        let statuses = surveys.compactMap {
+            $0.host is ArchiveHost ? $0.survey.status?.archived : $0.survey.status?.from(worker: $0.host.nodeName)
+        }
         var status = HistoryStatus(statuses, plan)
         let hosts = hosts()
         let reports = try await storageReports(of: hosts)

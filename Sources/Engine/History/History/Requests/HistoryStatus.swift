@@ -74,6 +74,14 @@ package struct HistoryStatus: Sendable {
         return status
     }
 
+    /// Workers may use the same path, so their errors name them.
+    func from(worker: String?) -> HistoryStatus {
+        guard let worker else { return self }
+        var status: HistoryStatus = self
+        status.diskErrors = diskErrors.map { "\(worker): \($0)" }
+        return status
+    }
+
     /// Where hosts differ, the coarsest tier is reported.
     init(_ hosts: [HistoryStatus], _ plan: ScanPlan) {
         for host in hosts {
