@@ -54,6 +54,7 @@ extension Setting {
             return ["coordinator"] + (together.contains(name) ? together.filter { $0 != name }.map { "-D\($0)=x.pem" } : [])
         }
         if commands.contains(.ingest) { return ["ingest"] + (name == "coordinator" ? [] : ["--coordinator", "c:7343"]) }
+        if commands.contains(.worker) { return ["worker", "--coordinator", "c:7343"] }
         if commands.contains(.doctor) { return ["doctor"] }
         if commands.contains(.app) { return ["app"] + (name == "app.source" ? [] : ["--app-source", "x"]) }
         if commands.contains(.definitions) { return ["definitions"] }
