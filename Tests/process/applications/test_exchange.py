@@ -258,7 +258,6 @@ def figures(server):
     wait_until(
         "a frame that two switches see counts once", lambda: 0.8 < rate(64501, 64503) / rate(64502, 64501) < 1.25, 60
     )
-    check("a frame that two switches see counts once", True)
     summary = ask("summary/json")
     equal(
         "the export's names",
@@ -315,7 +314,6 @@ def page(server):
             "document.getElementById('partners-title').textContent === 'Peers of Network 64503' && document.querySelectorAll('#partners tbody tr').length === 2",
             30,
         )
-        check("the page shows charts, the matrix and a member's partners", True)
         equal("the console is silent", tab.console, [])
 
 

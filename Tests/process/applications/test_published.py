@@ -37,7 +37,6 @@ def prometheus(server):
         '# TYPE sflow_max_load_one gauge\nsflow_max_load_one{group="cluster"} N\n',
         60,
     )
-    check("statistics: a name once, numbers only", True)
     equal(
         "statistics: the query filters",
         [statistics("max:load_one", os_name=names) != "" for names in (["windows"], ["linux", "windows"])],
@@ -176,7 +175,6 @@ class Pages:
             60,
         )
         self.page.wait(f"{what}: it moves", f"{picture} !== window.before", 60)
-        check(f"{what}: the chart moves", True)
 
     def close(self, name):
         if pictures := os.environ.get("SCREENSHOTS"):
@@ -268,7 +266,7 @@ def explorer(pages):
     """An application's own description of its requests, with a form for each."""
     page = pages.page
     page.go(f"{pages.base}app/prometheus/api/")
-    page.wait("its requests are listed", "document.querySelectorAll('details.operation').length === 2", 30)
+    page.wait("the requests of api.yml are listed", "document.querySelectorAll('details.operation').length === 2", 30)
     page.value("document.querySelector('details.operation').open = true")
     page.wait("there is a form", "document.querySelector('details form button') !== null", 30)
     page.click("details form button")
@@ -277,7 +275,6 @@ def explorer(pages):
         "document.querySelector('details [aria-live]').innerText.includes('sflow_max_ifinutilization{group=\"cluster\"}')",
         30,
     )
-    check("the explorer tries out what api.yml describes", True)
     equal("explorer: the console is silent", page.console, [])
 
 

@@ -39,11 +39,10 @@ def measure(name, process, peer, updates, count):
     seconds, megabytes = cost(process)
     peer.announce(updates)
     peer.end()
-    wait_until(f"{name} has the table", lambda: count() == COUNT + COUNT // 5, 600)
+    wait_until(f"{name} has {COUNT + COUNT // 5} prefixes", lambda: count() == COUNT + COUNT // 5, 600)
     after = cost(process)
     figure(f"{name}_cpu_seconds_of_a_table", round(after[0] - seconds, 2))
     figure(f"{name}_megabytes_of_a_table", round(after[1] - megabytes))
-    check(f"{name} has {COUNT + COUNT // 5} prefixes", True)
 
 
 def weir_takes(updates):
@@ -127,11 +126,11 @@ def rules_to_many():
         for number in range(20):
             before, started = [peer.received for peer in peers], time.monotonic()
             put_rule(server, number)
+            # Waits until the rule has reached all neighbours. `wait_until` polls too slowly for this measurement.
             while any(peer.received == count for peer, count in zip(peers, before)):
                 time.sleep(0.0005)
             times.append(1000 * (time.monotonic() - started))
         figure(f"milliseconds_from_put_to_{NEIGHBORS}_neighbours", f"{sorted(times)[10]:.1f} (most {max(times):.1f})")
-        check("a rule comes to all", True)
         for way, put in [("at_once", put_at_once), ("one_by_one", put_one_by_one)]:
             count = len(server.json("/bgp/flow/json")) + RULES
             seconds, started = cost(server.process.pid)[0], time.monotonic()

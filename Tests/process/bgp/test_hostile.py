@@ -109,9 +109,9 @@ def test_hostile():
         flood = threading.Thread(target=announce_without_end, args=(bad, ends), daemon=True)
         flood.start()
         wait_until("it floods", lambda: state("bad").get("prefixesReceived", 0) > 40_000, 60)
+        # Rules still reach the other neighbour during the flood.
         for number in range(3, 8):
             arrives(server, good, number)
-        check("rules come to others while one neighbour floods", True)
         ends.set()
         flood.join(60)
         equal("the neighbour that floods keeps its session", state("bad")["session"], "established")

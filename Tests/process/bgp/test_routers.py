@@ -263,7 +263,6 @@ def routes_and_rules(server, routers):
             "ExaBGP is told of four withdrawals",
             lambda: sum("withdraw" in update for update in routers[ExaBGP].updates()) == 4,
         )
-    check("what is removed is gone everywhere", True)
 
 
 def path_of(router):
@@ -375,20 +374,20 @@ def test_over_ipv6():
                 return
             for path, body in ALL.items():
                 put(server, path, body)
-            wait_until("GoBGP knows four", lambda: len(routers[GoBGP6].knows()) == 4)
-            check(f"routes and rules over IPv6, where {'the router' if connect else 'Weir'} connects", True)
+            wait_until(
+                f"GoBGP has four routes and rules over IPv6, where {'the router' if connect else 'Weir'} connects",
+                lambda: len(routers[GoBGP6].knows()) == 4,
+            )
 
 
 def test_weir_connects():
-    """To routers that wait, over signed segments; to GoBGP from the same link alone."""
+    """To routers that wait, over signed segments; to GoBGP with TTL security. `network` waits for the sessions."""
     with speaking() as server:
         with network(server, FRR, BIRD, connect=False, password="a-password") as routers:
-            check("Weir connects to routers that wait", True)
             for router in routers.values():
                 shown = server.get(f"/bgp/neighbor/{router.name}/json").text
                 check(f"the password of {router.name} is not shown", "a-password" not in shown, shown)
         with network(server, GoBGP, connect=False, near=True, password="secret", define={"hops": 1}) as routers:
-            check("with TTL security", True)
             if GoBGP not in routers:
                 return
             put(server, "/bgp/neighbor/gobgp/json", routers[GoBGP].definition(hops=1, password="another"))

@@ -140,7 +140,6 @@ def test_a_store_that_lost_everything():
                 late = cluster.add_coordinator("coordinator-3")
                 wait_equal("a new coordinator finds both in the store",
                            lambda: late.ask("/flow/json").status == 200 and sorted(late.json("/flow/json")), ["f", "g"], 20)
-                check("definitions outlive the store", True)
         finally:
             etcd.kill()
 
@@ -173,7 +172,6 @@ def test_events_while_the_store_is_lost():
         expected = {agent.address: traffic.events_per_agent for agent in traffic.agents}
         wait_equal("each event came once",
                    lambda: collections.Counter(event["agent"] for event in front.json("/events/json?maxEvents=100000")), expected, 20)
-        return check("each event came once", True)
 
 
 def test_a_store_put_back():

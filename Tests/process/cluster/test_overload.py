@@ -42,7 +42,6 @@ def test_largest_datagrams():
                 sender.sendto(datagram("10.78.0.1", 1, sample), ("127.0.0.1", port))
                 return list(cluster.front.json("/agents/json")) == ["10.78.0.1"]
             wait_until("datagrams behind large ones are taken in", is_heard)
-        check("datagrams behind large ones are taken in", True)
 
 
 @pytest.mark.load_sensitive
@@ -69,6 +68,7 @@ def slowed(cluster):
     front, worker = cluster.front, cluster.workers[0]
     ingest = lambda: next(member for member in front.status()["members"] if member["name"] == "ingest-1")
     epoch, begin, thinned, longest = front.status()["epoch"], time.monotonic(), 0, 0
+    # Waits until the ingest node downsamples, and its lag shows the backlog.
     while thinned < 20_000 or longest < 300:
         worker.signal(signal.SIGSTOP)
         # With pauses in phase with the heartbeats, these would always show the same moment.
@@ -78,7 +78,6 @@ def slowed(cluster):
         heard(front, worker)
         if time.monotonic() > begin + 60:
             raise Late(f"the worker keeps up all the same: {thinned} thinned, a lag of {longest} ms")
-    check("the ingest node lets datagrams stand for others, and its lag tells of it", True)
     equal("the slow worker is still a member with its shards", front.status()["epoch"], epoch)
     wait_until("nothing waits any more", lambda: load(front)["queued"] < 1_000, 20)
     equal("and drops none", load(front)["dropped"], 0)
@@ -108,8 +107,8 @@ def books(front, traffic):
 
     counts = wait_until("the ingest node's books are told", settled, 20)
     taken = lambda: sum(member["load"]["datagrams"] for member in front.status()["members"] if member["role"] == "worker")
-    wait_until("the workers' books are told", lambda: taken() == counts["datagrams"] - counts["thinned"] - counts["dropped"], 20)
-    check("received = taken in by workers + thinned + dropped", True)
+    wait_until("received = processed by workers + downsampled + dropped",
+               lambda: taken() == counts["datagrams"] - counts["thinned"] - counts["dropped"], 20)
     figure("received, thinned, dropped", f"{counts['datagrams']}, {counts['thinned']}, {counts['dropped']}")
 
 

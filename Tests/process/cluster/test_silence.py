@@ -75,7 +75,6 @@ def test_a_new_leader_knows():
         status = wait_until("its successor waits, too", lambda: frozen(cluster.front, names), 20)
         equal("and knows what is missing", status["missingShards"], missing)
         cluster.wait_map(WORKERS - 2, 30)
-        check("the living have all shards in the end", True)
 
 
 def test_started_again():
@@ -85,7 +84,6 @@ def test_started_again():
         wait_until("the leader waits", lambda: frozen(cluster.front, names))
         cluster.add_worker(names[0])
         cluster.wait_map(WORKERS - 1, 20)
-        check("one that is started again ends it", True)
 
 
 def test_a_leader_that_hangs():

@@ -111,8 +111,7 @@ def test_tls():
 
 
 def works(cluster):
-    wait_until("all ports are seen", lambda: ports(cluster.front) == AGENTS, 20)
-    check("datagrams, questions and membership go over TLS", True)
+    wait_until("datagrams, queries and membership work over TLS", lambda: ports(cluster.front) == AGENTS, 20)
     for node in cluster.coordinators:
         answer = node.ask("/flow/f/json", "PUT", body=b"{keys:'ipsource',value:'bytes'}", timeout=30)
         equal(f"{node.name} takes a definition, or passes it on to the leader", answer.status, 204)
@@ -126,10 +125,10 @@ def strangers(cluster, files, ours, theirs):
     with running("worker", *cluster.addresses, "--name", "none", "--cluster-port", "0") as plain, \
          running("worker", *cluster.addresses, "--name", "wrong", "--cluster-port", "0",
                  *options((stranger[0], stranger[1], ours.path("ca.pem")))) as wrong:
-        wait_until("both are refused more than once", lambda: refused(front, files) >= before[0] + 4, 20)
+        wait_until("workers without a certificate and with a stranger's are refused repeatedly, and counted",
+                   lambda: refused(front, files) >= before[0] + 4, 20)
         for program in (plain, wrong):
             wait_until("it says that it is not let in", lambda: any("Failed to join the cluster" in line for line in program.errors))
-    check("workers without a certificate and with a stranger's are refused, and counted", True)
     equal("and are no members", {member["name"] for member in front.status()["members"]}, known)
     equal("probes need no TLS", worker.probe("/healthz"), 200)
     equal("streams do", streams.post(worker.cluster, "/weir/ask", [streams.PROTOCOL, streams.NEWCOMER]).status, 401)
@@ -149,8 +148,7 @@ def renewed(cluster, files, new, ours):
     install(new.sign("node"), files)
     front = cluster.front
     worker = cluster.add_worker("worker-3")
-    wait_until("a new worker has joined", lambda: member(front, "worker-3"), 20)
-    check("a node with a new certificate joins coordinators that have been running", True)
+    wait_until("a worker with a new certificate joins running coordinators", lambda: member(front, "worker-3"), 20)
     # Another worker leaves, so that the new one takes over shards, and communicates with nodes that have been running.
     cluster.workers[0].terminate(30)
     wait_until("it has shards", lambda: member(front, "worker-3").get("replicaShards", 0) > 0, 20)

@@ -50,7 +50,6 @@ def test_ordinary_user():
             nodes.append(Node("ingest", "--coordinator", address, "--demo", **unprivileged))
             ask = lambda: coordinator.ask("/metric/ALL/max:ifinoctets/json")
             wait_until("agents are heard in the cluster", lambda: (answer := ask()).status == 200 and answer.json[0]["metricN"], 30)
-            check("the cluster works", True)
         finally:
             for node in reversed(nodes):
                 node.kill()

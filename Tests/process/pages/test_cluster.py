@@ -19,20 +19,16 @@ def test_cluster():
         # Opens a single page, because hidden pages send no requests.
         page = browser.page(width=1280)
         page.go(base + "html/health.html")
-        page.wait("the agents of the fabric are counted", f"{BODY}.includes('22')", 15)
-        check("what happens now is that of all workers", True)
+        page.wait("the agents of all workers are counted", f"{BODY}.includes('22')", 15)
         page.go(base + "html/cluster.html")
         page.wait("both workers and the ingest node are listed",
                   f"['worker-1', 'worker-2', 'ingest-1'].every(name => {BODY}.includes(name))", 15)
-        check("the members are listed", True)
 
         cluster.workers[1].kill()
         page.wait("the killed worker is gone", f"{BODY}.includes('1/2') && /worker-2\\s+worker\\s+gone/.test({BODY})", 15)
-        check("a killed worker shows as gone", True)
         rows = {row[0]: row for row in Console(page, base).rows("#members")}
         equal("without agents, rates or a queue", rows["worker-2"][7:11], ["–"] * 4)
         page.wait("its shards begin anew", f"/4\\d\\d shards are warming/.test({BODY})", 15)
-        check("and its shards as begun anew", True)
         page.go(base + "html/index.html")
         page.wait("the overview shows them as partial", f"/Partial results: 4\\d\\d of 1024 shards lost/.test({BODY})", 15)
         check("nothing looks healthy under that banner", not page.value(f"/Partial results[^]*No problems found/.test({BODY})"))
@@ -42,8 +38,8 @@ def test_cluster():
         cluster.workers[0].kill()
         page.wait("the sample rate is unknown when the counters fall", f"/Samples.s\\s+–/.test({BODY})", 15)
         page.go(base + "html/cluster.html")
-        page.wait("all shards are missing", f"{BODY}.includes('1,024 of 1,024 shards are missing')", 15)
-        check("with the last worker all shards are missing", True)
+        page.wait("without the last worker, all shards are missing",
+                  f"{BODY}.includes('1,024 of 1,024 shards are missing')", 15)
         page.go(base + "html/index.html")
         page.wait("the first page says so, too", f"{BODY}.includes('Partial results: 0 of 1024 shards')", 15)
         page.wait("the check for problems is partial", f"{BODY}.includes('partial')", 15)

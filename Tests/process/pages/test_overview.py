@@ -62,9 +62,9 @@ def first_charts(browser, base):
     page = browser.page()
     for path in ["html/index.html", "html/flows.html?name=pairs", "html/metrics.html", "html/port.html?agent=10.0.1.1&ifindex=1"]:
         page.go(base + path)
-        mark = page.wait("a chart has data", "performance.getEntriesByName('first-chart')[0]?.startTime", 60)
+        mark = page.wait(f"{path}: the first chart has data",
+                         "performance.getEntriesByName('first-chart')[0]?.startTime", 60)
         figure(f"first_chart_ms_of_{path}", round(mark))
-        check(f"{path}: the first chart comes", True)
     page.close()
 
 
@@ -148,7 +148,6 @@ def edit_the_topology(server, browser, base):
     page = browser.page()
     page.go(base + "html/topology.html")
     page.wait("eight links are drawn and measured", "document.querySelectorAll('svg.fabric path.link:not(.unknown)').length === 8", 30)
-    check("eight links are drawn and measured", True)
     check("the spines stand above the leaves", page.value("""(() => { const y = name => [...document.querySelectorAll('svg.fabric a.node')]
         .find(a => a.textContent.includes(name)).querySelector('rect').getBoundingClientRect().y; return y('spine1') < y('leaf1'); })()"""))
     page.value("document.getElementById('edit').open = true")

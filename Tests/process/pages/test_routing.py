@@ -41,7 +41,6 @@ def networks(page, server, router):
         return page.value(f"{table('networks')}.includes('65002') && {table('networkpaths')}.includes('65001-65002')")
 
     wait_until("networks and paths are shown", shown, 60)
-    check("the page shows where traffic belongs", True)
 
 
 def test_routing():
@@ -62,8 +61,7 @@ def test_routing():
         page.go(f"http://127.0.0.1:{server.http}/html/routing.html")
         page.wait("nothing is there yet", f"{BODY}.includes('No neighbors.') && {BODY}.includes('No rules.')")
         fill(page, "neighbor", name="edge1", address="127.0.0.1", **{"as": "65000", "localAs": "65001"})
-        page.wait("the reason is told", f"{table('neighbors')}.includes('bad peer AS')", 60)
-        check("why a session is down is told in words", True)
+        page.wait("the page shows why the session is down", f"{table('neighbors')}.includes('bad peer AS')", 60)
         # Its own identifier would be the same as the router's, which is the same machine.
         definition = json.dumps({"address": "127.0.0.1", "as": 65000, "id": "10.0.0.1"})
         equal(

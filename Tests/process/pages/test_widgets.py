@@ -148,7 +148,6 @@ def chart(pages):
     equal("a click tells where on the time axis it was", clicked, [0.5])
     page.click("#topn canvas")
     page.wait("a click chooses a moment, whose flows the legend has", f"{rows}.some(r => r[1] === '10.0.0.3')")
-    check("a click chooses a moment, whose flows the legend has", True)
     page.value("poll(299)")
     check("and stays there while the chart moves", page.value(f"{rows}.some(r => r[1] === '10.0.0.3')"))
     equal("a hidden chart is not drawn", page.value("$('#hidden table, #hidden .units:not(:empty)').length"), 0)

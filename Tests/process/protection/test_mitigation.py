@@ -57,7 +57,6 @@ def test_whole_way():
                 )
                 edge.flows.pop()
                 wait_equal(f"the rule against {kind} is gone", lambda: list(router.routes("flowspec")), [], 60)
-                check(f"{kind}: begins and ends", True)
         finally:
             router.stop()
 

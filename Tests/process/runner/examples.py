@@ -35,6 +35,7 @@ def shell(command):
 def test_passes():
     figure("speed", 7)
     skip("an optional check", "no such tool")
+    # Without a check that has run, the skip above would make the entire test count as skipped.
     check("a check", True)
 
 

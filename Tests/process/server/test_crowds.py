@@ -40,14 +40,13 @@ def close(clients):
 def test_idle_ones_make_room():
     with serving("--sflow-port", "0", "--http-connections-max", CONNECTIONS) as server:
         idle = [connect(server) for _ in range(CONNECTIONS)]
-        wait_equal("new ones are let in beside idle ones", lambda: server.ask("/status").status, 200)
+        wait_equal("idle connections make room for new ones", lambda: server.ask("/status").status, 200)
         idle += [connect(server) for _ in range(4 * CONNECTIONS)]
         wait_equal("however many there are", lambda: server.ask("/status").status, 200)
         counted = wait_until(
             "the figures can be asked for", lambda: server.ask("/analyzer/json").json.get("httpConnectionsCurrent")
         )
         check("the limit is kept", counted <= CONNECTIONS + CONNECTIONS // 8, counted)
-        check("idle connections make room", True)
         close(idle)
 
 

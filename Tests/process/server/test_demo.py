@@ -13,7 +13,6 @@ def first_look(server):
 
     answer = wait_until("utilisations and host names are there", utilisations, 60)
     figure("seconds_to_first_utilisations", round(time.monotonic() - server.started, 2))
-    check("utilisations and host names are there", True)
     check("they are percentages", 0 < answer[0]["metricValue"] <= 100, answer)
     agents = server.json("/agents/json")
     check("switches and hosts are agents", len(agents) == 22 and all("hostName" in a for a in agents.values()), list(agents))
@@ -39,7 +38,6 @@ def first_page(server):
 def grows(server):
     before = server.analyzer()["sFlowDatagramsReceived"]
     wait_until("more datagrams come", lambda: server.analyzer()["sFlowDatagramsReceived"] > before + 5, 10)
-    check("counters grow", True)
     ages = [row["lastUpdate"] for row in server.json("/dump/ALL/ifinoctets/json")]
     check("values are fresh: polled every 20 s", ages and max(ages) < 25_000, sorted(ages)[-3:])
     server.check_books("demo")
@@ -49,8 +47,8 @@ def shown_by_a_cluster():
     with clustered(workers=1) as cluster:
         cluster.add_ingest("ingest-1", "--demo")
         front = cluster.front
-        wait_until("the fabric has a topology", lambda: len(front.json("/topology/json").get("links", {})) == 8, 10)
-        check("a cluster that shows the simulated fabric has its topology", True)
+        wait_until("the cluster has the topology of the simulated fabric",
+                   lambda: len(front.json("/topology/json").get("links", {})) == 8, 10)
         own = {"links": {"a": {"node1": "x", "port1": "1", "node2": "y", "port2": "2"}}}
         equal("a topology is put", front.ask("/topology/json", "PUT", body=json.dumps(own), timeout=30).status, 204)
         cluster.add_ingest("ingest-2", "--demo")

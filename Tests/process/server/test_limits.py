@@ -15,7 +15,6 @@ def figures():
             idle = server.resident_megabytes()
     figure("start_ms", round(1000 * sorted(starts)[2], 1))
     figure("idle_rss_mb", round(idle, 1))
-    check("the server starts five times in a row", True)
 
 
 def slow_clients(server):
