@@ -193,6 +193,8 @@ def volumes(name, objects):
 def arguments(name, objects, directory):
     """Checks the arguments of each container with the real program."""
     values = {"metadata.name": "pod-0", "status.podIP": "192.0.2.1", "status.hostIP": "192.0.2.2"}
+    # A label that the pod lacks gives an empty value.
+    values |= {"spec.nodeName": "node-1", "metadata.labels['topology.kubernetes.io/zone']": ""}
     for owner, template in pods(objects):
         for container in template["spec"]["containers"]:
             if container["image"].split(":")[0] not in ("weir", "weir-apps"):
