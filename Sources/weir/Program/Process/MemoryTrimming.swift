@@ -8,12 +8,17 @@ internal import Transport
 
 /// Amount of released memory after which trimming is worthwhile. Unit: bytes.
 private let worthwhileBytes = 16 << 20
+/// What a request that gets no response may have used. Nothing counts that, because its query ends early.
+private let bytesPerCancelledRequest: Int = 128 << 10
 
-/// Trims the allocator's memory after large requests and responses.
+/// Trims the allocator's memory after large requests and responses, and after many that were cancelled.
 func memoryTrimmingJob(after server: HTTPServer) -> Job {
     let state = Mutex((trimmedBytes: 0, trimsLeft: 0))
     return Job("memory-trimming", every: .seconds(5)) { _ in
-        let releasedBytes = server.counters.releasedBytes
+        let counters: HTTPServerCounters = server.counters
+        let requestCount: Int = counters.messagesReceived + (counters.refused[.overloaded] ?? 0)
+        let cancelledCount: Int = max(0, requestCount - counters.messagesSent - counters.requestsInFlight)
+        let releasedBytes: Int = counters.releasedBytes + cancelledCount * bytesPerCancelledRequest
         state.withLock { state in
             // Several times: on a busy machine, cancelled requests free their memory long after it was counted as
             // released.
