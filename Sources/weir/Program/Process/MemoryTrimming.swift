@@ -8,7 +8,7 @@ internal import Transport
 
 /// Amount of released memory after which trimming is worthwhile. Unit: bytes.
 private let worthwhileBytes = 16 << 20
-/// What a request that gets no response may have used. Nothing counts that, because its query ends early.
+/// An estimate, because a request that gets no response releases no counted memory. 128 of them are worth a trim.
 private let bytesPerCancelledRequest: Int = 128 << 10
 
 /// Trims the allocator's memory after large requests and responses, and after many that were cancelled.
@@ -16,7 +16,8 @@ func memoryTrimmingJob(after server: HTTPServer) -> Job {
     let state = Mutex((trimmedBytes: 0, trimsLeft: 0))
     return Job("memory-trimming", every: .seconds(5)) { _ in
         let counters: HTTPServerCounters = server.counters
-        let requestCount: Int = counters.messagesReceived + (counters.refused[.overloaded] ?? 0)
+        // A refusal counts as a sent message, although its request does not count as received.
+        let requestCount: Int = counters.messagesReceived + counters.refused.values.reduce(0, +)
         let cancelledCount: Int = max(0, requestCount - counters.messagesSent - counters.requestsInFlight)
         let releasedBytes: Int = counters.releasedBytes + cancelledCount * bytesPerCancelledRequest
         state.withLock { state in
