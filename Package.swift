@@ -56,7 +56,7 @@ let standalone: [LinkerSetting] = [
     .unsafeFlags(["-static-stdlib", "-use-ld=lld", "-Xlinker", "--no-export-dynamic"], .when(configuration: .release))
 ]
 
-/// The modules that tests import with `@testable`; Tests/lint.py checks the list. The tests link the same object files as the
+/// The modules that tests import with `@testable`; Tests/Tools/lint.py checks the list. The tests link the same object files as the
 /// released program, so these modules are testable in every release build, which adds 6 % to their compile time.
 let testable: Set = [
     "Access", "ActiveDefinitions", "AgentCoverage", "AgentRecords", "AlertService", "BGP", "Billing", "ClusterLeadership", "ClusterRPC",
@@ -96,6 +96,16 @@ func library(_ path: String, pkgConfig: String, apt: String) -> Target {
 func program(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
     .executableTarget(
         name: "weir", dependencies: dependencies, path: "Sources/" + path, swiftSettings: common + cold, linkerSettings: standalone)
+}
+
+/// A test target in `Tests`. The path is `TIER/MODULETests`, with the tier of the module that it tests.
+func tests(_ path: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
+    .testTarget(name: moduleName(path), dependencies: dependencies, path: "Tests/" + path, exclude: exclude, swiftSettings: common)
+}
+
+/// A library in `Tests` that test targets import.
+func helper(_ path: String, _ dependencies: [Target.Dependency] = [], _ settings: [SwiftSetting]? = nil) -> Target {
+    .target(name: moduleName(path), dependencies: dependencies, path: "Tests/" + path, swiftSettings: settings)
 }
 
 func moduleName(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
@@ -470,137 +480,159 @@ let package = Package(
                 "Transport", "WebUI", "Wire", "Worker", "Workloads", "WorkloadService", "YAML", nioCore, nioPosix, logging,
             ]),
 
-        .testTarget(
-            name: "AddressDatabasesTests", dependencies: ["AddressDatabases", "Bytes", "SeededRandom"],
-            exclude: ["Databases", "make-databases.py"], swiftSettings: common),
-        .testTarget(
-            name: "FlowExportTests",
-            dependencies: ["AgentRecords", "Bytes", "FairWaiting", "FlowExport", "FlowLanguage", "SeededRandom", "SFlow", "ShardEngine"],
-            swiftSettings: common),
-        .testTarget(
-            name: "AccessTests",
-            dependencies: [
-                "Access", "Bytes", "HTTPRouter", "JSON", "RecordStorage", "Secrets", "SeededRandom", "Supervision", "Transport", nioCore,
-                logging, memoryLog,
-            ],
-            swiftSettings: common),
-        .testTarget(name: "MigrationsTests", dependencies: ["JSON", "Migrations"], swiftSettings: common),
-        .testTarget(name: "AlertsTests", dependencies: ["Alerts", "Definitions", "JSON", "SeededRandom"], swiftSettings: common),
-        .testTarget(
-            name: "AlertServiceTests",
-            dependencies: [
-                "ActiveDefinitions", "AgentRecords", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions",
-                "EventLogs", "FabricHealth", "FairWaiting", "History", "Ingest", "JSON", "MetricCatalogue", "Monitors", "Notifications",
-                "QueryDistribution", "RecordStorage", "SFlow", "ShardEngine", "SimulatedTime", "Supervision", "TrafficQueries", "Wire",
-                "Worker", "FlowLanguage", "NetworkTopology", "PacketBuilding", "Queries", "QueryScope", "SeededRandom", logging,
-            ], swiftSettings: common),
-        .testTarget(
-            name: "SupervisionTests", dependencies: ["Clocks", "FairWaiting", "SimulatedTime", "Supervision", logging, memoryLog],
-            swiftSettings: common),
-        .testTarget(name: "BGPTests", dependencies: ["BGP", "Bytes", "SeededRandom"], swiftSettings: common),
-        .testTarget(
-            name: "ProtectionTests",
-            dependencies: ["Bytes", "FloodSampling", "MitigationBench", "Packets", "Protection", "SeededRandom", "SFlow", "Wire"],
-            swiftSettings: common),
-        .testTarget(
-            name: "FactsTests", dependencies: ["Bytes", "Definitions", "Facts", "History", "JSON", "Labels", "SeededRandom", "Wire"],
-            swiftSettings: common),
-        .testTarget(
-            name: "HistoryTests",
-            dependencies: [
-                "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles",
-                "DatagramBuilding", "Datagrams", "Definitions", "Facts", "FlowLanguage", "History", "HistoryStorage", "HostLocation",
-                "HostScans", "Labels", "NetworkModel", "NetworkTopology",
-                "ObjectStorage", "PacketBuilding", "PacketCounting", "Packets", "Queries", "QueryScope", "RDMAScans", "SamplingScans",
-                "SeededRandom", "SFlow", "ShardEngine", "Vectors", "Wire", "Workloads", logging,
-            ], swiftSettings: common),
-        .testTarget(
-            name: "FabricHealthTests",
-            dependencies: [
+        tests("Support/BytesTests", ["Bytes", "SeededRandom"]),
+        tests("Support/DatagramsTests", ["Bytes", "Clocks", "Datagrams"]),
+        tests("Support/ExactStatisticsTests", ["ExactStatistics", "SeededRandom"]),
+        tests("Support/JSONTests", ["JSON", "SeededRandom"]),
+        tests("Support/SupervisionTests", ["Clocks", "FairWaiting", "SimulatedTime", "Supervision", logging, memoryLog]),
+        tests("Support/WireTests", ["Bytes", "SeededRandom", "Wire"]),
+
+        tests(
+            "Protocols/AddressDatabasesTests", ["AddressDatabases", "Bytes", "SeededRandom"], exclude: ["Databases", "make-databases.py"]),
+        tests("Protocols/BGPTests", ["BGP", "Bytes", "SeededRandom"]),
+        tests("Protocols/CaptureTests", ["Bytes", "Capture", "Simulator"]),
+        tests("Protocols/PacketsTests", ["Bytes", "DatagramBuilding", "PacketBuilding", "Packets", "SeededRandom"]),
+        tests("Protocols/SFlowTests", ["Bytes", "DatagramBuilding", "SeededRandom", "SFlow"]),
+        tests("Protocols/SNMPTests", ["Bytes", "Queries", "SNMP", "SNMPPolling"]),
+        tests(
+            "Protocols/TransportTests",
+            ["COpenSSL", "FairWaiting", "OutboundHTTP", "SeededRandom", "Transport", nioCore, nioEmbedded, nioPosix, logging]),
+
+        tests("Engine/AlertsTests", ["Alerts", "Definitions", "JSON", "SeededRandom"]),
+        tests(
+            "Engine/DefinitionsTests",
+            [
+                "BGP", "Bytes", "DatagramBuilding", "Definitions", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Protection",
+                "SeededRandom", "Timestamps", "Wire",
+            ]),
+        tests(
+            "Engine/FabricHealthTests",
+            [
                 "AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "DatagramBuilding", "Definitions", "FabricHealth",
                 "FlowLanguage", "HostLocation", "JSON", "Labels", "NetworkModel", "NetworkTopology", "PacketBuilding", "Queries",
                 "SeededRandom", "SFlow", "ShardEngine",
-            ], swiftSettings: common),
-        .testTarget(name: "SNMPTests", dependencies: ["Bytes", "Queries", "SNMP", "SNMPPolling"], swiftSettings: common),
-        .testTarget(
-            name: "TopologyImportTests", dependencies: ["Definitions", "JSON", "NetworkTopology", "TopologyImport"], swiftSettings: common),
-        .testTarget(
-            name: "NetworkModelTests",
-            dependencies: [
+            ]),
+        tests("Engine/FactsTests", ["Bytes", "Definitions", "Facts", "History", "JSON", "Labels", "SeededRandom", "Wire"]),
+        tests(
+            "Engine/FlowLanguageTests",
+            [
+                "BGP", "Bytes", "Capture", "DatagramBuilding", "FlowLanguage", "Labels", "PacketBuilding", "Packets", "SeededRandom",
+                "SFlow", "Workloads",
+            ]),
+        tests("Engine/GPUJobsTests", ["FabricHealth", "GPUJobs", "SeededRandom"]),
+        tests(
+            "Engine/HistoryTests",
+            [
+                "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles",
+                "DatagramBuilding", "Datagrams", "Definitions", "Facts", "FlowLanguage", "History", "HistoryStorage", "HostLocation",
+                "HostScans", "Labels", "NetworkModel", "NetworkTopology", "ObjectStorage", "PacketBuilding", "PacketCounting", "Packets",
+                "Queries", "QueryScope", "RDMAScans", "SamplingScans", "SeededRandom", "SFlow", "ShardEngine", "Vectors", "Wire",
+                "Workloads", logging,
+            ]),
+        tests("Engine/MigrationsTests", ["JSON", "Migrations"]),
+        tests(
+            "Engine/NetworkModelTests",
+            [
                 "AgentCoverage", "AgentRecords", "Bytes", "CountingAnalysis", "HostLocation", "NetworkModel", "PacketCounting",
                 "SeededRandom", "SFlow", "ShardEngine", "Wire",
-            ],
-            swiftSettings: common),
-        .testTarget(name: "BytesTests", dependencies: ["Bytes", "SeededRandom"], swiftSettings: common),
-        .testTarget(name: "WorkloadsTests", dependencies: ["Bytes", "SeededRandom", "Wire", "Workloads"], swiftSettings: common),
-        .testTarget(name: "WireTests", dependencies: ["Bytes", "SeededRandom", "Wire"], swiftSettings: common),
-        .testTarget(name: "DatagramsTests", dependencies: ["Bytes", "Clocks", "Datagrams"], swiftSettings: common),
-        .testTarget(
-            name: "ClusterRPCTests", dependencies: ["ClusterRPC", "Membership", "ShardEngine", "Transport", "Wire"], swiftSettings: common),
-        .testTarget(name: "MembershipTests", dependencies: ["Membership", "SeededRandom", "Wire"], swiftSettings: common),
-        .testTarget(name: "CaptureTests", dependencies: ["Bytes", "Capture", "Simulator"], swiftSettings: common),
-        .testTarget(
-            name: "DefinitionsTests",
-            dependencies: [
-                "BGP", "Bytes", "DatagramBuilding", "Definitions", "FlowLanguage", "JSON", "Labels", "NetworkTopology", "Protection",
-                "SeededRandom",
-                "Timestamps", "Wire",
-            ],
-            swiftSettings: common),
-        .testTarget(
-            name: "RecordStorageTests",
-            dependencies: [
-                "Clocks", "ClusterStore", "FairWaiting", "JSON", "RecordStorage", "SeededRandom", "SimulatedTime",
-                "Supervision", logging, memoryLog,
-            ],
-            swiftSettings: common),
-        .testTarget(name: "GPUJobsTests", dependencies: ["FabricHealth", "GPUJobs", "SeededRandom"], swiftSettings: common),
-        .testTarget(name: "JSONTests", dependencies: ["JSON", "SeededRandom"], swiftSettings: common),
-        .testTarget(name: "DiagnosisTests", dependencies: ["Diagnosis", "JSON"], swiftSettings: common),
-        .testTarget(name: "ExactStatisticsTests", dependencies: ["ExactStatistics", "SeededRandom"], swiftSettings: common),
-        .testTarget(
-            name: "FlowLanguageTests",
-            dependencies: [
-                "BGP", "Bytes", "Capture", "DatagramBuilding", "FlowLanguage", "Labels", "PacketBuilding", "Packets", "SeededRandom",
-                "SFlow",
-                "Workloads",
-            ],
-            swiftSettings: common),
-        .testTarget(
-            name: "IngestTests",
-            dependencies: [
+            ]),
+        tests(
+            "Engine/ProtectionTests",
+            ["Bytes", "FloodSampling", "MitigationBench", "Packets", "Protection", "SeededRandom", "SFlow", "Wire"]),
+        tests(
+            "Engine/QueriesTests",
+            [
+                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "ExactStatistics", "FlowLanguage", "MetricCatalogue", "Queries",
+                "QueryScope", "SeededRandom", "SFlow", "ShardEngine", "Wire",
+            ]),
+        tests(
+            "Engine/ShardEngineTests",
+            [
+                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "Definitions", "FloodSampling", "FlowLanguage", "JSON",
+                "Membership", "MetricCatalogue", "NetworkTopology", "PacketBuilding", "QueryScope", "SeededRandom", "SFlow", "ShardEngine",
+                "Wire",
+            ]),
+        tests("Engine/WorkloadsTests", ["Bytes", "SeededRandom", "Wire", "Workloads"]),
+
+        tests("Cluster/ClusterRPCTests", ["ClusterRPC", "Membership", "ShardEngine", "Transport", "Wire"]),
+        tests(
+            "Cluster/ClusterStoreTests",
+            [
+                "ActiveDefinitions", "BGP", "Bytes", "Clocks", "ClusterLeadership", "ClusterStore", "DataFiles", "Definitions",
+                "FairWaiting", "SeededRandom", "Timestamps", nioCore, nioPosix, logging,
+            ], exclude: ["fake_kubernetes.py"]),
+        tests("Cluster/MembershipTests", ["Membership", "SeededRandom", "Wire"]),
+
+        tests(
+            "Services/ActiveDefinitionsTests",
+            [
+                "ActiveDefinitions", "AgentRecords", "APISupport", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterStore",
+                "ControlAPI", "DataFiles", "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting", "FlowLanguage", "HTTPRouter",
+                "Ingest", "JSON", "MetricCatalogue", "NetworkTopology", "QueryDistribution", "QueryScope", "RestAPI", "SeededRandom",
+                "ServerAPI", "SFlow", "ShardEngine", "TrafficQueries", "Transport", "Worker", nioCore, logging,
+            ]),
+        tests(
+            "Services/AlertServiceTests",
+            [
+                "ActiveDefinitions", "AgentRecords", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions",
+                "EventLogs", "FabricHealth", "FairWaiting", "FlowLanguage", "History", "Ingest", "JSON", "MetricCatalogue", "Monitors",
+                "NetworkTopology", "Notifications", "PacketBuilding", "Queries", "QueryDistribution", "QueryScope", "RecordStorage",
+                "SeededRandom", "SFlow", "ShardEngine", "SimulatedTime", "Supervision", "TrafficQueries", "Wire", "Worker", logging,
+            ]),
+        tests(
+            "Services/FlowExportTests",
+            ["AgentRecords", "Bytes", "FairWaiting", "FlowExport", "FlowLanguage", "SeededRandom", "SFlow", "ShardEngine"]),
+        tests(
+            "Services/IngestTests",
+            [
                 "Bytes", "Capture", "Clocks", "ClusterRPC", "DatagramBuilding", "Datagrams", "FairWaiting", "Ingest", "Membership",
                 "DatagramForwarding", "SeededRandom", "SFlow", nioCore, nioPosix, logging,
-            ],
-            swiftSettings: common),
-        .testTarget(
-            name: "RestAPITests",
-            dependencies: [
+            ]),
+        tests("Services/MonitorsTests", ["AgentRecords", "Bytes", "FabricHealth", "History", "Monitors", "Wire"]),
+        tests(
+            "Services/RecordStorageTests",
+            [
+                "Clocks", "ClusterStore", "FairWaiting", "JSON", "RecordStorage", "SeededRandom", "SimulatedTime", "Supervision", logging,
+                memoryLog,
+            ]),
+        tests("Services/ScriptRuntimeTests", ["ScriptRuntime", "SeededRandom"]),
+        tests("Services/TopologyImportTests", ["Definitions", "JSON", "NetworkTopology", "TopologyImport"]),
+        tests("Services/TrafficQueriesTests", ["TrafficQueries"]),
+        tests(
+            "Services/WorkerTests",
+            [
+                "AgentRecords", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterRPC", "ClusterStore", "DatagramBuilding",
+                "Datagrams", "Definitions", "EventLogs", "ExactStatistics", "FairWaiting", "FlowLanguage", "History", "HistoryStorage",
+                "JSON", "Membership", "MetricCatalogue", "NetworkTopology", "Queries", "QueryDistribution", "QueryScope", "SeededRandom",
+                "SFlow", "ShardEngine", "Transport", "Wire", "Worker", nioCore, nioPosix, logging,
+            ]),
+
+        tests(
+            "API/AccessTests",
+            [
+                "Access", "Bytes", "HTTPRouter", "JSON", "RecordStorage", "Secrets", "SeededRandom", "Supervision", "Transport", nioCore,
+                logging, memoryLog,
+            ]),
+        tests(
+            "API/RestAPITests",
+            [
                 "ActiveDefinitions", "AgentRecords", "AlertAPI", "APISupport", "Bytes", "Capture", "Clocks", "ControlAPI",
                 "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting", "FlowLanguage", "HTTPRouter", "Ingest", "JSON",
                 "MetricCatalogue", "Prometheus", "QueryDistribution", "QueryScope", "RestAPI", "SeededRandom", "ServerAPI", "SFlow",
                 "ShardEngine", "SimulatedTime", "TrafficQueries", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
-            ],
-            swiftSettings: common),
-        .testTarget(
-            name: "PacketsTests", dependencies: ["Bytes", "DatagramBuilding", "PacketBuilding", "Packets", "SeededRandom"],
-            swiftSettings: common),
-        .testTarget(name: "SFlowTests", dependencies: ["Bytes", "DatagramBuilding", "SeededRandom", "SFlow"], swiftSettings: common),
-        .testTarget(
-            name: "TransportTests",
-            dependencies: [
-                "COpenSSL", "FairWaiting", "OutboundHTTP", "SeededRandom", "Transport", nioCore, nioEmbedded, nioPosix, logging,
-            ],
-            swiftSettings: common),
-        // Code shared by several test targets: waiting, reproducible random numbers, packets and datagrams built field by
-        // field, and the location of the captures.
-        .target(name: "CSerialRun", path: "Tests/CSerialRun"),
-        .target(name: "FairWaiting", dependencies: ["CSerialRun"], path: "Tests/FairWaiting", swiftSettings: common),
-        .target(name: "SimulatedTime", dependencies: ["Clocks"], path: "Tests/SimulatedTime", swiftSettings: common),
-        .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: common + busy),
-        .target(
-            name: "MitigationBench", dependencies: ["Bytes", "FloodSampling", "Packets", "Protection", "SeededRandom", "SFlow"],
-            path: "Tests/MitigationBench", swiftSettings: common + busy),
+            ]),
+
+        tests("weir/DiagnosisTests", ["Diagnosis", "JSON"]),
+        tests("weir/SettingsTests", ["SeededRandom", "Settings"]),
+
+        helper("Helpers/CSerialRun"),
+        helper("Helpers/DatagramBuilding", ["Bytes", "Capture", "SFlow", "Simulator"], common + busy),
+        helper("Helpers/FairWaiting", ["CSerialRun"], common),
+        helper("Helpers/PacketBuilding", [], common + busy),
+        helper("Helpers/SeededRandom", [], common + busy),
+        helper("Helpers/SimulatedTime", ["Clocks"], common),
+
+        helper("Benches/MitigationBench", ["Bytes", "FloodSampling", "Packets", "Protection", "SeededRandom", "SFlow"], common + busy),
         .executableTarget(
             name: "incident-bench",
             dependencies: [
@@ -609,53 +641,7 @@ let package = Package(
                 "NetworkTopology", "Notifications", "Queries", "QueryDistribution", "QueryScope", "RDMAScans", "RecordStorage",
                 "SeededRandom", "ShardEngine", "Simulator", "Supervision", "TrafficQueries", "Wire", "Workloads", logging,
             ],
-            path: "Tests/IncidentBench", exclude: ["README.md"], swiftSettings: common, linkerSettings: standalone),
-        .target(name: "PacketBuilding", path: "Tests/PacketBuilding", swiftSettings: common + busy),
-        .target(
-            name: "DatagramBuilding", dependencies: ["Bytes", "Capture", "SFlow", "Simulator"], path: "Tests/DatagramBuilding",
-            swiftSettings: common + busy),
-        .testTarget(
-            name: "ShardEngineTests",
-            dependencies: [
-                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "Definitions", "FloodSampling", "FlowLanguage", "JSON",
-                "Membership", "MetricCatalogue", "NetworkTopology", "PacketBuilding", "QueryScope", "SeededRandom", "SFlow", "ShardEngine",
-                "Wire",
-            ],
-            swiftSettings: common),
-        .testTarget(
-            name: "QueriesTests",
-            dependencies: [
-                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "ExactStatistics", "FlowLanguage", "MetricCatalogue", "Queries",
-                "QueryScope", "SeededRandom", "SFlow", "ShardEngine", "Wire",
-            ],
-            swiftSettings: common),
-        .testTarget(
-            name: "WorkerTests",
-            dependencies: [
-                "AgentRecords", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterRPC", "ClusterStore", "DatagramBuilding",
-                "Datagrams", "Definitions", "EventLogs", "ExactStatistics", "FairWaiting", "FlowLanguage", "History", "HistoryStorage",
-                "JSON", "Membership", "MetricCatalogue", "NetworkTopology", "Queries", "QueryDistribution", "QueryScope", "SeededRandom",
-                "SFlow", "ShardEngine", "Transport", "Wire", "Worker", nioCore, nioPosix, logging,
-            ],
-            swiftSettings: common),
-        .testTarget(
-            name: "ActiveDefinitionsTests",
-            dependencies: [
-                "ActiveDefinitions", "AgentRecords", "APISupport", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterStore",
-                "ControlAPI", "DataFiles", "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting", "FlowLanguage", "HTTPRouter",
-                "Ingest", "JSON", "MetricCatalogue", "NetworkTopology", "QueryDistribution", "QueryScope", "RestAPI", "SeededRandom",
-                "ServerAPI", "SFlow", "ShardEngine", "TrafficQueries", "Transport", "Worker", nioCore, logging,
-            ],
-            swiftSettings: common),
-        .testTarget(
-            name: "ClusterStoreTests",
-            dependencies: [
-                "ActiveDefinitions", "BGP", "Bytes", "Clocks", "ClusterLeadership", "ClusterStore", "DataFiles", "Definitions",
-                "FairWaiting", "SeededRandom", "Timestamps", nioCore, nioPosix, logging,
-            ],
-            exclude: ["fake_kubernetes.py"], swiftSettings: common),
-        .testTarget(name: "ScriptRuntimeTests", dependencies: ["ScriptRuntime", "SeededRandom"], swiftSettings: common),
-        .testTarget(name: "SettingsTests", dependencies: ["SeededRandom", "Settings"], swiftSettings: common),
+            path: "Tests/Benches/IncidentBench", exclude: ["README.md"], swiftSettings: common, linkerSettings: standalone),
     ],
     swiftLanguageModes: [.v6]
 )

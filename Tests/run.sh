@@ -8,7 +8,7 @@
 #     bash Tests/run.sh --only lint         one part: lint, swift, process or fuzz
 #     bash Tests/run.sh --filter Decoder    the Swift tests whose name matches, as with swift test --filter
 #     bash Tests/run.sh -k "bgp or tls"     the process tests that match, as with pytest -k; --program PATH skips the build
-#     bash Tests/run.sh --strict            a skip fails unless Tests/allowed-skips.toml or a file of --allow-skips lists it
+#     bash Tests/run.sh --strict            a skip fails unless Tests/Tools/allowed-skips.toml or --allow-skips FILE lists it
 #
 # Prints one line per step, the log of each failure, the slowest tests and the totals. See Tests/README.md.
 set -uo pipefail
@@ -78,4 +78,4 @@ else
     echo "Shared captures: absent from WEIR_SHARED and ../shared; the tests that compare with them are skipped."
 fi
 export PATH="$PATH:$weir_cache/ruff/bin:$weir_cache/mypy/bin:$weir_cache/deno/bin"
-PYTHONPATH=Tests/process SWIFT_SCRATCH=$scratch exec python3 Tests/run.py "$@"
+PYTHONPATH=Tests/process SWIFT_SCRATCH=$scratch exec python3 Tests/Tools/run.py "$@"

@@ -1,4 +1,4 @@
-"""The NetBox import, with the inventory of Tests/NetBox/populate.py."""
+"""The NetBox import, with the inventory of Tests/Tools/NetBox/populate.py."""
 
 import json
 

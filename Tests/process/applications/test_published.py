@@ -14,7 +14,7 @@ from weirtest.proxy import PrefixProxy
 pytestmark = pytest.mark.timeout(240)
 
 APPS = pathlib.Path(__file__).with_name("published")
-COUNTRIES = ROOT / "Tests/AddressDatabasesTests/Databases/country.mmdb"
+COUNTRIES = ROOT / "Tests/Protocols/AddressDatabasesTests/Databases/country.mmdb"
 EXPORT, TOP, DASHBOARD = (
     "/app/prometheus/scripts/export.js",
     "/app/browse-flows/scripts/top.js",

@@ -8,7 +8,7 @@ from weirtest import ROOT, weir
 
 
 def named_variables():
-    paths = [ROOT / "README.md", *(ROOT / "Tests").glob("*.*")]
+    paths = [ROOT / "README.md", *ROOT.glob("Tests/*.*"), *ROOT.glob("Tests/Tools/*.*")]
     for folder in ".ci", ".github", "cluster", "deploy", "k8s":
         paths += filter(lambda path: path.is_file() and path.suffix != ".pyc", (ROOT / folder).rglob("*"))
     texts = (path.read_text(errors="replace") for path in paths if path.is_file())

@@ -7,7 +7,7 @@ import runpy
 import pytest
 from weirtest import ROOT, check, equal, wait_until
 
-REFERENCES = runpy.run_path(str(ROOT / "Tests/references.py"))
+REFERENCES = runpy.run_path(str(ROOT / "Tests/Tools/references.py"))
 
 
 @pytest.mark.parametrize("topic", REFERENCES["SEE_ALSO"])

@@ -20,7 +20,7 @@ DOWNLOADED = """[...new Map(performance.getEntriesByType('resource').map(r => [r
 
 @pytest.fixture
 def capture(directory):
-    subprocess.check_call(["clang", "-O1", "-o", directory / "clos", ROOT / "Tests/Load/clos.c", "-lm"])
+    subprocess.check_call(["clang", "-O1", "-o", directory / "clos", ROOT / "Tests/Tools/Load/clos.c", "-lm"])
     subprocess.check_output(
         [directory / "clos", "4", "200000", directory / "clos.pcap", "200", "1:loss 9", "150:cut 5"]
     )

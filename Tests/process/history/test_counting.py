@@ -14,7 +14,7 @@ from .test_dedup import Traffic, defining, near, packet
 
 TOTAL = "/history/flows/ALL/json?value=frames&aggMode=dedup"
 START = 1_700_000_000
-NETWORKS = pathlib.Path(__file__).parents[2] / "Networks"
+NETWORKS = pathlib.Path(__file__).parents[2] / "Tools/Networks"
 
 
 @pytest.mark.parametrize(("site", "rate"), [("evpn", 32_000), ("firewall", 48_000), ("upstreams", 64_000)])

@@ -1,4 +1,4 @@
-"""Networks that the generator in Tests/Networks does not build. All flows are short, and there are no counters."""
+"""Networks that the generator in Tests/Tools/Networks does not build. All flows are short, and there are no counters."""
 
 import pathlib
 import random

@@ -1,4 +1,4 @@
-"""The generators in Tests/Load write what the figures and inputs were made with, and Weir accepts their output."""
+"""The generators in Tests/Tools/Load write what the figures and inputs were made with, and Weir accepts their output."""
 
 import hashlib
 import json
@@ -10,7 +10,7 @@ from weirtest import ROOT, check, equal, wait_equal, weir
 from weirtest.inputs import input_file
 from weirtest.switches import replayed
 
-LOAD = ROOT / "Tests/Load"
+LOAD = ROOT / "Tests/Tools/Load"
 LOAD_SHA256 = "066573da66358eeb6109f640e1197121074a28da48bda21687a8ecaf1935bb0f"
 TRAITS_SHA256 = {
     "": "cb5a8000916ef723d2de413d1080e2087f179e98577b790d86b8d368758d14a8",

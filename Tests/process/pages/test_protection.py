@@ -26,7 +26,7 @@ SERVER = [
     "0",
 ]
 ATTACKS = "document.querySelector('#attacks tbody').innerText"
-DATABASES = ROOT / "Tests/AddressDatabasesTests/Databases"
+DATABASES = ROOT / "Tests/Protocols/AddressDatabasesTests/Databases"
 GEOGRAPHY = ["--geo-country", DATABASES / "country.mmdb", "--geo-asn", DATABASES / "asn.mmdb"]
 
 

@@ -1,4 +1,4 @@
-"""Tests/compare.py finds no difference between two runs of one program, and notices those that are planted."""
+"""Tests/Tools/compare.py finds no difference between two runs of one program, and notices those that are planted."""
 
 import subprocess
 import sys
@@ -22,7 +22,7 @@ UNEXERCISED_ROUTES = [
 
 
 def compare(new, capture):
-    command = [sys.executable, ROOT / "Tests/compare.py", weir(), new, ROOT / "Tests/Inputs" / capture]
+    command = [sys.executable, ROOT / "Tests/Tools/compare.py", weir(), new, ROOT / "Tests/Inputs" / capture]
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 

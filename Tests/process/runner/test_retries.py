@@ -19,7 +19,7 @@ pytestmark = pytest.mark.timeout(300)
 def runner(directory, statement):
     """Runs a statement on a test run, and returns the run's exit status and output."""
     environment = {name: value for name, value in os.environ.items() if name != "SEED"}
-    environment |= {"PYTHONPATH": f"{ROOT}/Tests:{ROOT}/Tests/process", "TEST_GRACE_SECONDS": "5"}
+    environment |= {"PYTHONPATH": f"{ROOT}/Tests/Tools:{ROOT}/Tests/process", "TEST_GRACE_SECONDS": "5"}
     program = f"{PROLOGUE}; {statement}; tests.retry_timeouts(); sys.exit(tests.results.close())"
     done = subprocess.run(
         [sys.executable, "-c", program, directory], env=environment, stdout=subprocess.PIPE, text=True, check=False

@@ -126,7 +126,7 @@ def test_malformed_list_prevents_the_run(directory, entry, message):
     done = subprocess.run(
         [
             sys.executable,
-            ROOT / "Tests/run.py",
+            ROOT / "Tests/Tools/run.py",
             "--allow-skips",
             directory / "allowed.toml",
             "-k",

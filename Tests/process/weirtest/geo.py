@@ -1,4 +1,7 @@
-"""The synthetic country and ASN databases. Tests/AddressDatabasesTests/make-databases.py lists their contents."""
+"""The synthetic country and ASN databases.
+
+Tests/Protocols/AddressDatabasesTests/make-databases.py lists their contents.
+"""
 
 import os
 import pathlib
@@ -6,7 +9,7 @@ import shutil
 
 from . import ROOT
 
-DATABASES = ROOT / "Tests/AddressDatabasesTests/Databases"
+DATABASES = ROOT / "Tests/Protocols/AddressDatabasesTests/Databases"
 
 
 def install(directory: pathlib.Path, editions: dict[str, str] | None = None) -> pathlib.Path:

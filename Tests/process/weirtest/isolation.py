@@ -4,7 +4,7 @@ failure.
 Tests start threads, change the environment and start servers. In a separate process none of that can affect the next
 test, and the session shows which processes a test has left running.
 
-The reports get these properties, which Tests/run.py reads from the JUnit report: `id`, `cpu seconds`,
+The reports get these properties, which Tests/Tools/run.py reads from the JUnit report: `id`, `cpu seconds`,
 `cpu budget`, `figure`, `skipped check`, and `failure`, which is `timeout` only if a deadline expired and nothing else
 went wrong.
 """

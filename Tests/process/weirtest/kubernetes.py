@@ -76,7 +76,12 @@ def fake_kubernetes(directory: pathlib.Path) -> Iterator[KubernetesAPI]:
     """The programs that are started in this context use the mock."""
     authority, key = issue(directory, "api")
     mount_service_account(authority)
-    command = [sys.executable, str(ROOT / "Tests/ClusterStoreTests/fake_kubernetes.py"), str(authority), str(key)]
+    command = [
+        sys.executable,
+        str(ROOT / "Tests/Cluster/ClusterStoreTests/fake_kubernetes.py"),
+        str(authority),
+        str(key),
+    ]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdout
         port = int(process.stdout.readline())

@@ -1,4 +1,7 @@
-"""Replays the recorded responses of a real NetBox. Under Tests/NetBox/record_responses.py it forwards to one instead."""
+"""Replays the recorded responses of a real NetBox.
+
+Under Tests/Tools/NetBox/record_responses.py it forwards to one instead.
+"""
 
 import contextlib
 import http.server
@@ -9,7 +12,7 @@ import threading
 import urllib.error
 import urllib.request
 
-RECORDING = pathlib.Path(__file__).resolve().parents[2] / "NetBox/responses.json"
+RECORDING = pathlib.Path(__file__).resolve().parents[2] / "Tools/NetBox/responses.json"
 REAL_URL = os.environ.get("REAL_NETBOX")
 TOKEN = os.environ.get("REAL_NETBOX_TOKEN", "nbt_recorded.0123456789abcdef")
 RECORDED_URL = "http://netbox.example.com"

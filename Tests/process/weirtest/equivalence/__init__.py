@@ -1,4 +1,4 @@
-"""Checks that two programs give the same responses for a capture. `Tests/compare.py` is the command."""
+"""Checks that two programs give the same responses for a capture. `Tests/Tools/compare.py` is the command."""
 
 from .pair import Pair
 from .routes import Coverage

@@ -19,7 +19,7 @@ DEMO_OPEN_MS = 60_000
 
 def generated(seed: int, directory: pathlib.Path) -> pathlib.Path:
     """The capture of a random network."""
-    subprocess.run([sys.executable, ROOT / "Tests/Networks/generate.py", str(seed), "1", directory], check=True)
+    subprocess.run([sys.executable, ROOT / "Tests/Tools/Networks/generate.py", str(seed), "1", directory], check=True)
     return directory / f"{seed}.pcap"
 
 
