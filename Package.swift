@@ -143,6 +143,7 @@ let package = Package(
         module("Support/Datagrams", ["Bytes", "CSocket"], common + fuzzed),
         module("Support/JSON", ["Bytes"], pure),
         module("Support/Resolver", ["Bytes", "DataFiles"], common + requests),
+        module("Support/ResponseCodes", ["Bytes", "JSON"], pure + cold),
         module("Support/Secrets", ["Bytes"], common + requests),
         module("Support/Supervision", ["Clocks", logging], common + requests),
         module("Support/Timestamps", [], pure + requests),
@@ -316,7 +317,7 @@ let package = Package(
                 "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Billing", "Bytes", "Clocks",
                 "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History",
                 "HostLocation", "HostScans", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
-                "OutboundHTTP", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "SFlow", "ShardEngine",
+                "OutboundHTTP", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "ResponseCodes", "SFlow", "ShardEngine",
                 "Supervision",
             ], common + requests),
         module(
@@ -376,32 +377,32 @@ let package = Package(
             common + requests,
             exclude: ["JavaScript"]),
 
-        module("API/HTTPRouter", ["Bytes", "JSON", "Labels", "Transport", nioCore, logging], common + requests),
+        module("API/HTTPRouter", ["Bytes", "JSON", "Labels", "ResponseCodes", "Transport", nioCore, logging], common + requests),
         module(
             "API/APISupport",
             [
                 "ActiveDefinitions", "AgentRecords", "Bytes", "DataFiles", "Definitions", "ExactStatistics", "Facts", "FlowLanguage",
                 "History", "HTTPRouter", "JSON", "Labels", "Membership", "MetricCatalogue", "Monitors", "NetworkModel", "Queries",
-                "QueryDistribution", "QueryScope", "ShardEngine", "Supervision", "Timestamps", "TrafficQueries", "Transport", nioCore,
+                "QueryDistribution", "QueryScope", "ResponseCodes", "ShardEngine", "Supervision", "Timestamps", "TrafficQueries", "Transport", nioCore,
             ], common + requests),
         module(
             "API/ServerAPI",
             [
                 "Alerts", "APISupport", "Bytes", "ClusterLeadership", "ClusterRPC", "Daemon", "Definitions", "EventLogs", "FlowExport",
-                "HTTPRouter", "Ingest", "JSON", "Membership", "NetworkModel", "Queries", "QueryDistribution", "QueryScope", "SFlow",
+                "HTTPRouter", "Ingest", "JSON", "Membership", "NetworkModel", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow",
                 "ShardEngine", "Supervision", "Transport", nioCore, logging,
             ], common + cold),
         module(
             "API/LabelAPI",
             [
                 "ActiveDefinitions", "APISupport", "Bytes", "Definitions", "Facts", "HTTPRouter", "JSON", "Labels", "Monitors",
-                "NetworkModel", "NetworkTopology", "QueryDistribution", "QueryScope", "ShardEngine", "Transport",
+                "NetworkModel", "NetworkTopology", "QueryDistribution", "QueryScope", "ResponseCodes", "ShardEngine", "Transport",
             ], common + requests),
         module(
             "API/AlertAPI",
             [
                 "AgentRecords", "Alerts", "AlertService", "APISupport", "Bytes", "Definitions", "EventLogs", "HTTPRouter", "JSON", "Labels",
-                "MetricCatalogue", "NetworkModel", "Notifications", "Queries", "QueryDistribution", "QueryScope", "SFlow", "ShardEngine",
+                "MetricCatalogue", "NetworkModel", "Notifications", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine",
                 "TrafficQueries", "Transport",
             ], common + requests),
         module(
@@ -417,7 +418,7 @@ let package = Package(
                 "ActiveDefinitions", "AgentRecords", "APISupport", "BGP", "BGPSpeaker", "Bytes", "DataFiles", "Definitions", "FlowLanguage",
                 "History", "HostLocation", "HTTPRouter", "JSON", "LabelAPI", "Membership", "MetricCatalogue", "Monitors", "NetBox",
                 "NetworkModel", "NetworkTopology", "Notifications", "Packets", "Protection", "ProtectionService", "Queries",
-                "QueryDistribution", "QueryScope", "ShardEngine", "Supervision", "TopologyImport", "TrafficQueries", "Transport",
+                "QueryDistribution", "QueryScope", "ResponseCodes", "ShardEngine", "Supervision", "TopologyImport", "TrafficQueries", "Transport",
                 "Workloads", "WorkloadService", nioCore,
             ], common + requests),
         module(
@@ -427,7 +428,7 @@ let package = Package(
                 "ClusterLeadership", "CountingAnalysis", "CountingScans", "Definitions", "FabricHealth", "Facts", "FlowLanguage", "GPUJobs",
                 "GPUMonitoring", "History", "HostLocation", "HTTPRouter", "Ingest", "JSON", "Labels", "Membership", "MetricCatalogue",
                 "Migrations", "Monitors", "NetworkModel", "NetworkTopology", "Queries", "QueryDistribution", "QueryScope", "RecordStorage",
-                "SFlow", "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "TrafficQueries", "Transport", logging,
+                "ResponseCodes", "SFlow", "ShardEngine", "SNMP", "SNMPPolling", "Supervision", "TrafficQueries", "Transport", logging,
             ], common + requests),
         module(
             "API/HistoryAPI",
@@ -454,7 +455,7 @@ let package = Package(
         module(
             "API/Access",
             [
-                "Bytes", "CCrypt", "Clocks", "ClusterStore", "COpenSSL", "DataFiles", "HTTPRouter", "JSON", "RecordStorage", "Secrets",
+                "Bytes", "CCrypt", "Clocks", "ClusterStore", "COpenSSL", "DataFiles", "HTTPRouter", "JSON", "RecordStorage", "ResponseCodes", "Secrets",
                 "Supervision", "Transport", nioCore, logging,
             ], common + requests),
         module("API/CPages"),

@@ -2,6 +2,7 @@
 
 internal import Bytes
 package import HTTPRouter
+internal import ResponseCodes
 internal import Transport
 
 extension AccessPolicy {
@@ -13,15 +14,19 @@ extension AccessPolicy {
             || role > Caller.roleLimit(request.http.headers.values(Caller.roleLimitHeader))
         {
             let when = role == .protect ? " with --apps-bgp no and while they serve a user without it" : ""
-            return HTTPProblem(403, "\(requirement), which notifications lack, and which scripts lack\(when)")
+            return HTTPProblem(
+                403, "\(requirement), which notifications lack, and which scripts lack\(when)", code: .roleRequired,
+                parameters: ["role": role.rawValue])
         }
         guard caller.authentication == .anonymous else {
             return HTTPProblem(
-                403, "\(requirement); \(caller.name) has \(caller.role.map { "the role \($0.rawValue)" } ?? "no role")")
+                403, "\(requirement); \(caller.name) has \(caller.role.map { "the role \($0.rawValue)" } ?? "no role")",
+                code: .roleRequired, parameters: ["role": role.rawValue])
         }
         if route.isPage, request.http.headers["accept"]?.contains("text/html") == true {
             return HTTPProblem(
-                302, "log in first", headers: ["location": AccessPolicy.loginLocation(from: request.http)])
+                302, "log in first",
+                code: .unauthenticated, headers: ["location": AccessPolicy.loginLocation(from: request.http)])
         }
         return unauthorized("\(requirement): \(remedy(for: request.http, route: route, role: role))", request.http)
     }

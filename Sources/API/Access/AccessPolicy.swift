@@ -6,6 +6,7 @@ internal import Clocks
 internal import DataFiles
 package import HTTPRouter
 package import Logging
+internal import ResponseCodes
 package import Secrets
 internal import Synchronization
 package import Transport
@@ -147,7 +148,8 @@ package final class AccessPolicy: AccessControl {
         logFailure(address: address, user: users.user(name)?.name)
         guard case .throttled(let seconds) = verdict else { throw unauthorized("wrong user name or password", request) }
         throw HTTPProblem(
-            429, "too many failed logins: try again in \(seconds) s", headers: ["retry-after": "\(seconds)"])
+            429, "too many failed logins: try again in \(seconds) s",
+            code: .loginThrottled, headers: ["retry-after": "\(seconds)"])
     }
 
     func clientAddress(of request: HTTPRequest) -> String? {

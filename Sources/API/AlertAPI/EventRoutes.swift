@@ -14,6 +14,7 @@ internal import NetworkModel
 internal import Queries
 package import QueryDistribution
 internal import QueryScope
+internal import ResponseCodes
 internal import SFlow
 internal import ShardEngine
 package import TrafficQueries
@@ -125,7 +126,7 @@ package struct EventRoutes: Sendable {
                 return (names.isEmpty || names.contains(name)) && (metric == nil || metric?.metric == own)
             }
             if let name = unknown?.min(), query.agents.mayInclude(Place.fabric.agent) {
-                request.warnings.add("thresholds with aggMode, such as \(name), have partial data or none, so their state is unknown")
+                request.warnings.add(.unknownThresholdState, "thresholds with aggMode, such as \(name), have partial data or none, so their state is unknown", ["threshold": name])
             }
             let inShards = try await queries.gather(query, at: queries.now)
             let found = query.sorted(inShards + (await fabricThresholds?.triggered(query) ?? [])).filter { one in

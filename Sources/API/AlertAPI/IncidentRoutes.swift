@@ -11,6 +11,7 @@ package import JSON
 internal import Labels
 internal import NetworkModel
 package import QueryDistribution
+internal import ResponseCodes
 internal import ShardEngine
 internal import Transport
 
@@ -90,7 +91,9 @@ package struct IncidentRoutes: Sendable {
             // After the end of a capture, incidents and changes are later than its time.
             let period = request.text("to") == nil ? interval.lowerBound..<Int64.max : interval
             let found = await service.incidents(in: period)
-            if !found.isComplete { request.warnings.add("stored incidents are missing: they are loading or damaged") }
+            if !found.isComplete {
+                request.warnings.add(.missingIncidents, "stored incidents are missing: they are loading or damaged")
+            }
             let page = try request.page(size: request.count("maxIncidents", default: 1_000_000, max: 1_000_000))
             let scope = try await labels.scope(of: request)
             let matching = try select(found.incidents, request).filter { page.matches([$0.summary]) }
@@ -117,10 +120,10 @@ package struct IncidentRoutes: Sendable {
         let switches = Set(request.values("agent").filter { !$0.isEmpty }.map { IPAddress($0)?.description ?? $0 })
         let ports = Set(try request.ifIndexes().map { String($0) })
         guard ports.isEmpty || !switches.isEmpty else {
-            throw HTTPProblem.badRequest("ifindex requires the parameter agent")
+            throw HTTPProblem.missingParameter("agent", "ifindex requires the parameter agent")
         }
         guard let severity = AlertSeverity(rawValue: request.text("severity") ?? "info") else {
-            throw HTTPProblem.badRequest("severity: expected one of info, warning, critical")
+            throw HTTPProblem.invalidParameter("severity", "severity: expected one of info, warning, critical")
         }
         return incidents.filter {
             $0.severity >= severity && (switches.isEmpty || $0.concerns(switches, ifIndexes: ports))
@@ -188,6 +191,8 @@ package struct IncidentRoutes: Sendable {
 extension RouteRequest {
     package func warnAboutLostLocations(of incidents: [Incident]) {
         guard let incident = incidents.first(where: \.lacksSymptoms) else { return }
-        warnings.add("not all locations of large incidents were retained, such as those of \(incident.id)")
+        warnings.add(
+            .missingLocations, "not all locations of large incidents were retained, such as those of \(incident.id)",
+            ["incident": incident.id])
     }
 }

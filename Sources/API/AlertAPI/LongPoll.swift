@@ -23,7 +23,7 @@ package struct LongPoll {
         func number<Number: LosslessStringConvertible>(_ parameter: String, _ expected: String) throws -> Number? {
             guard let text = request.text(parameter) else { return nil }
             guard let number = Number(text) else {
-                throw HTTPProblem.badRequest("invalid value '\(text)' for \(parameter): expected \(expected)")
+                throw HTTPProblem.invalidParameter(parameter, "invalid value '\(text)' for \(parameter): expected \(expected)")
             }
             return number
         }

@@ -1,6 +1,7 @@
 // What the router needs in order to enforce permissions. The module Access implements it for the public port.
 
 package import JSON
+internal import ResponseCodes
 package import Transport
 
 package protocol AccessControl: Sendable {
@@ -38,7 +39,9 @@ package struct NoAuthentication: AccessControl {
     }
 
     package func denial(of request: RouteRequest, needing role: Role, for route: Route) -> HTTPProblem {
-        HTTPProblem(403, "this request needs the role \(role.rawValue)")
+        HTTPProblem(
+            403, "this request needs the role \(role.rawValue)", code: .roleRequired,
+            parameters: ["role": role.rawValue])
     }
 
     package func record(_ change: AuditedChange) {}

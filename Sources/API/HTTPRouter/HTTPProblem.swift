@@ -1,6 +1,7 @@
 // The error that request handlers throw: every error response of the API has this one shape.
 
 package import JSON
+package import ResponseCodes
 package import Transport
 internal import NIOCore
 
@@ -10,7 +11,17 @@ package struct HTTPProblem: Error, Sendable {
     package let message: String
     package var headers: HTTPHeaderFields = [:]
 
-    package init(_ status: Int, _ message: String, headers: HTTPHeaderFields = [:]) {
+    /// The code and its parameters, for the header `Weir-Error`.
+    private let code: JSONObject
+
+    private static let codeBytesMax = 1_024
+
+    /// - Parameter code: nil for the default code of the status.
+    package init(
+        _ status: Int, _ message: String, code: ErrorCode? = nil, parameters: CodeParameters = [:],
+        headers: HTTPHeaderFields = [:]
+    ) {
+        self.code = (code ?? ErrorCode(status: status)).json(with: parameters)
         self.status = status
         self.message = message
         self.headers = headers
@@ -18,6 +29,14 @@ package struct HTTPProblem: Error, Sendable {
 
     package static func badRequest(_ message: String) -> HTTPProblem { HTTPProblem(400, message) }
     package static func notFound(_ message: String) -> HTTPProblem { HTTPProblem(404, message) }
+
+    package static func invalidParameter(_ name: String, _ message: String) -> HTTPProblem {
+        HTTPProblem(400, message, code: .invalidParameter, parameters: ["parameter": name])
+    }
+
+    package static func missingParameter(_ name: String, _ message: String) -> HTTPProblem {
+        HTTPProblem(400, message, code: .missingParameter, parameters: ["parameter": name])
+    }
 
     package var response: HTTPResponse { response { _ in } }
 
@@ -37,6 +56,7 @@ package struct HTTPProblem: Error, Sendable {
         var headers = headers
         headers.add("content-type", "application/json")
         headers.add("cache-control", "no-cache, no-store")
+        headers.add("weir-error", code.headerValue(bytesMax: HTTPProblem.codeBytesMax))
         return HTTPResponse(status: status, headers: headers, body: .bytes(ByteBuffer(bytes: json.take())))
     }
 }

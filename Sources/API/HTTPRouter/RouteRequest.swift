@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import Labels
+internal import ResponseCodes
 package import Transport
 
 package struct RouteRequest: Sendable {
@@ -40,7 +41,7 @@ package struct RouteRequest: Sendable {
     func refuseLabels(unlessTakenBy route: Route) throws(HTTPProblem) {
         // Pages and scripts read their query themselves.
         guard let first = labelParameters.first, !route.takesLabels, route.readsQuery, !route.takesFilters else { return }
-        throw .badRequest("\(first.name): this endpoint cannot select by labels")
+        throw .invalidParameter(first.name, "\(first.name): this endpoint cannot select by labels")
     }
 
     /// Reports query parameters that the route does not have. They are ignored, not refused, because published monitors send
@@ -52,7 +53,7 @@ package struct RouteRequest: Sendable {
             let hint =
                 slip(of: name, among: known).map { didYouMean([$0]) }
                 ?? (known.isEmpty ? "; this endpoint takes no parameters" : "; valid parameters: \(known.joined(separator: ", "))")
-            warnings.add("unknown parameter '\(name)' is ignored\(hint)")
+            warnings.add(.unknownParameter, "unknown parameter '\(name)' is ignored\(hint)", ["parameter": name])
         }
     }
 

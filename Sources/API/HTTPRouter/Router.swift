@@ -5,6 +5,7 @@ internal import Bytes
 internal import JSON
 package import Logging
 internal import NIOCore
+internal import ResponseCodes
 package import Transport
 
 package struct Router: HTTPResponder {
@@ -40,15 +41,16 @@ package struct Router: HTTPResponder {
         var role: Role?
         var response = await answer(request, as: caller, warnings, permitted: &role)
         for warning in warnings.all {
-            response.headers.add("warning", ResponseWarnings.header(warning))
-            warningLog.log(warning, about: request)
+            ResponseWarnings.append(warning, to: &response.headers)
+            warningLog.log(warning.text, about: request)
         }
         if let allowedOrigin {
             response.headers.add("access-control-allow-origin", allowedOrigin)
             // Without this, scripts of other sites could not see that an answer is partial.
             response.headers.add(
                 "access-control-expose-headers",
-                "weir-shards, weir-warming, weir-missing-ingest, weir-wrong-clocks, weir-dropped, weir-count, warning")
+                "weir-shards, weir-warming, weir-missing-ingest, weir-wrong-clocks, weir-dropped, weir-count, warning, "
+                    + "weir-warning, weir-error")
         }
         if logsRequests {
             logger.info(
@@ -93,7 +95,7 @@ package struct Router: HTTPResponder {
         guard let role = route.permission.role(for: request) else { return nil }
         guard request.caller.has(role) else { throw access.denial(of: request, needing: role, for: route) }
         if access.isReadOnly, Router.isChange(route, role), request.caller.authentication != .script {
-            throw HTTPProblem(403, "this server is read-only (http.readonly=yes)")
+            throw HTTPProblem(403, "this server is read-only (http.readonly=yes)", code: .readOnly)
         }
         return role
     }
@@ -129,7 +131,7 @@ package struct Router: HTTPResponder {
         } catch {
             throw .badRequest("invalid percent-encoding in path segment '\(error.segment)': encode % as %25")
         }
-        throw .notFound("no endpoint at \(path); see /api-docs")
+        throw HTTPProblem(404, "no endpoint at \(path); see /api-docs", code: .unknownEndpoint)
     }
 
     /// The answer to a browser's preflight request: which methods another site's page may use.

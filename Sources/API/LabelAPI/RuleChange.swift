@@ -10,6 +10,7 @@ internal import Labels
 package import Monitors
 internal import NetworkModel
 internal import QueryDistribution
+internal import ResponseCodes
 internal import ShardEngine
 
 /// It is created before the rules change.
@@ -33,7 +34,8 @@ package struct RuleChange: Sendable {
     ]
     private static let reviewTimeMax = Duration.seconds(5)
     private static let effectsMax = 1_000
-    private static let incompleteness = "the label rules may have more effects on the past than are reported"
+    private static let incompleteness = ResponseWarning(
+        .ruleEffectsIncomplete, "the label rules may have more effects on the past than are reported")
 
     /// - Parameter usual: the default for a request without `from`.
     package init(_ request: RouteRequest, _ monitor: LabelMonitor, default usual: PastValues) throws {
@@ -42,7 +44,7 @@ package struct RuleChange: Sendable {
         let start = try Self.start(of: request, now: monitor.queries.now.nanoseconds / 1_000_000 + 1)
         let text = request.text("past") ?? (start == nil ? usual : .replace).rawValue
         guard let past = PastValues(rawValue: text) else {
-            throw HTTPProblem.badRequest("past=\(text): expected fill or replace")
+            throw HTTPProblem.invalidParameter("past", "past=\(text): expected fill or replace")
         }
         dating = RuleDating(start: start, onlyFills: past == .fill)
         earlierFacts = monitor.currentFacts()
@@ -51,10 +53,13 @@ package struct RuleChange: Sendable {
 
     private static func start(of request: RouteRequest, now: Int64) throws -> Int64? {
         guard let start = try request.time("from", now: now) else { return nil }
-        guard start <= now else { throw HTTPProblem.badRequest("from: a change of a rule cannot begin in the future") }
+        guard start <= now else {
+            throw HTTPProblem.invalidParameter("from", "from: a change of a rule cannot begin in the future")
+        }
         // Such a mistake would relabel all of the past.
         guard start == 0 || start > now / 1_000 else {
-            throw HTTPProblem.badRequest("from: expected epoch milliseconds, not seconds; 0 corrects all of the past")
+            throw HTTPProblem.invalidParameter(
+                "from", "from: expected epoch milliseconds, not seconds; 0 corrects all of the past")
         }
         return start * 1_000_000
     }
@@ -98,7 +103,7 @@ package struct RuleChange: Sendable {
 
 extension RuleReview.Repair {
     /// The request precedes the example, because long warnings are cut.
-    fileprivate var warning: String {
+    fileprivate var warning: ResponseWarning {
         let change = effect.change
         let query = "from=\((dating.start ?? 0) / 1_000_000)" + (dating.onlyFills && !isRuleDeleted ? "&past=fill" : "")
         let path = "/label/\(change.rule)/json?\(query)"
@@ -107,7 +112,8 @@ extension RuleReview.Repair {
         let mistake = "the past retains the previous rule; if that was a mistake"
         let problem = isRuleNew ? replacement : mistake
         let values = "\(change.previous ?? "none") instead of \(change.value ?? "none")"
-        return "\(problem), send \(request). For example, \(change.label) of \(effect.example) is \(values)"
+        let text = "\(problem), send \(request). For example, \(change.label) of \(effect.example) is \(values)"
+        return ResponseWarning(.ruleChangesPast, text, ["rule": change.rule, "label": change.label])
     }
 }
 
@@ -126,14 +132,17 @@ extension LabelMonitor {
     fileprivate nonisolated func warnAboutRules(named names: [String], in request: RouteRequest) async {
         for name in names {
             guard let outcome = await outcome(ofRule: name) else {
-                return request.warnings.add("the rules are still being applied; see 'state' in /label/json")
+                return request.warnings.add(
+                    .labelsPending, "the rules are still being applied; see 'state' in /label/json")
             }
             if let error = outcome.error {
-                request.warnings.add("label rule '\(name)': \(error)")
+                request.warnings.add(.ruleFailed, "label rule '\(name)': \(error)", ["rule": name])
             } else if outcome.counts == LabelCounts() {
                 let unknown = "matches no known port, but some switches have not reported all of theirs"
                 request.warnings.add(
-                    "label rule '\(name)' \(outcome.unknownSwitches > 0 ? unknown : "matches nothing")")
+                    .ruleMatchesNothing,
+                    "label rule '\(name)' \(outcome.unknownSwitches > 0 ? unknown : "matches nothing")",
+                    ["rule": name])
             }
         }
     }

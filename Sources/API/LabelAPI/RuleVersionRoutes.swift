@@ -7,6 +7,7 @@ package import HTTPRouter
 internal import JSON
 package import Monitors
 internal import NetworkModel
+internal import ResponseCodes
 internal import Transport
 
 package struct RuleVersionRoutes: Sendable {
@@ -38,7 +39,9 @@ package struct RuleVersionRoutes: Sendable {
             let isCurrent: Bool? = try request.text("current") == nil ? nil : request.isSet("current")
             let versions = await load()?.list(isCurrent: isCurrent) ?? []
             let incompleteness = monitor.ruleIncompleteness
-            if let incompleteness { request.warnings.add("versions of label rules may be missing: \(incompleteness)") }
+            if let incompleteness {
+                request.warnings.add(.missingFacts, "versions of label rules may be missing: \(incompleteness)")
+            }
             let response: JSONValue = .members(["complete": .bool(incompleteness == nil), "versions": .array(versions)])
             return .json(indent: indent) { $0.value(response) }
         }

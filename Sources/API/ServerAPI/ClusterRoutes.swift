@@ -8,6 +8,7 @@ internal import JSON
 internal import Membership
 internal import Queries
 internal import QueryDistribution
+internal import ResponseCodes
 internal import ShardEngine
 internal import Synchronization
 package import Transport
@@ -43,7 +44,7 @@ package enum ClusterRoutes {
 
     /// The status 503 of a route that needs the leader. That of `/cluster/json` also has what this coordinator knows.
     package static func leaderless(_ view: ClusterView, route: String, _ absence: LeaderAbsence) -> HTTPResponse {
-        let problem = HTTPProblem(503, absence.errorMessage)
+        let problem = HTTPProblem(503, absence.errorMessage, code: .noLeader)
         guard route == "/cluster/json" else { return problem.response }
         let known = ClusterOverview(view: view).json(without: absence)
         return problem.response { json in json.member("cluster") { $0.value(known) } }

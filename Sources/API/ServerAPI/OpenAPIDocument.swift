@@ -4,6 +4,7 @@ internal import APISupport
 package import HTTPRouter
 internal import JSON
 internal import NIOCore
+internal import ResponseCodes
 
 package enum OpenAPIDocument {
     /// The route that describes `routes` and itself.
@@ -94,6 +95,7 @@ package enum OpenAPIDocument {
                         json.member(String(status)) { json in
                             json.object { json in
                                 json.member("description", meaning)
+                                json.member("headers") { $0.raw(CodeSchemas.errorHeaders) }
                                 json.member("content") { content(["application/json"], schema: problemReference, &$0) }
                             }
                         }
@@ -134,6 +136,7 @@ package enum OpenAPIDocument {
         json.member(status) { json in
             json.object { json in
                 json.member("description", route.answer.meaning)
+                json.member("headers") { $0.raw(CodeSchemas.warningHeaders) }
                 if !types.isEmpty { json.member("content") { content(types, schema: schema, &$0) } }
             }
         }
@@ -164,11 +167,14 @@ package enum OpenAPIDocument {
                     }
                 }
             }
+            json.member("headers") { $0.raw(CodeSchemas.headers) }
             json.member("securitySchemes") { json in
                 json.raw(#"{"basic":{"type":"http","scheme":"basic"},"bearer":{"type":"http","scheme":"bearer"}}"#)
             }
             json.member("schemas") { json in
                 json.object { json in
+                    json.member("ErrorCode") { $0.value(CodeSchemas.schema(of: ErrorCode.self)) }
+                    json.member("WarningCode") { $0.value(CodeSchemas.schema(of: WarningCode.self)) }
                     json.member("Problem") { json in
                         json.raw(
                             """

@@ -108,7 +108,8 @@ import Testing
             #expect(options.headers["access-control-allow-headers"] == "authorization, content-type, weir-require")
             #expect(
                 options.headers["access-control-expose-headers"]
-                    == "weir-shards, weir-warming, weir-missing-ingest, weir-wrong-clocks, weir-dropped, weir-count, warning")
+                    == "weir-shards, weir-warming, weir-missing-ingest, weir-wrong-clocks, weir-dropped, weir-count, warning, "
+                    + "weir-warning, weir-error")
             for (target, status) in [("/agents/json", 200), ("/nowhere", 404), ("/agents/json?x=1", 200)] {
                 let answer = try await api.ask(way, target, headers: [("origin", "http://elsewhere.example")])
                 #expect(answer.status == status && answer.headers["access-control-allow-origin"] == "*", "\(target)")

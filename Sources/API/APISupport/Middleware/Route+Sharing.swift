@@ -3,6 +3,7 @@
 
 internal import HTTPRouter
 internal import NIOCore
+internal import ResponseCodes
 internal import Supervision
 internal import Synchronization
 internal import Transport
@@ -32,7 +33,7 @@ private final class EqualRequests: Sendable {
     private struct Result {
         var response: HTTPResponse
         var pieces: [ByteBuffer] = []
-        let warnings: [String]
+        let warnings: [ResponseWarning]
     }
 
     private final class Group: Sendable {

@@ -4,6 +4,7 @@
 package import HTTPRouter
 package import Queries
 package import QueryScope
+internal import ResponseCodes
 
 extension RouteRequest {
     /// The agents that `{agents}` in the path selects.
@@ -12,7 +13,7 @@ extension RouteRequest {
             let text = parameter("agents")
             // As the name of an agent the word selects nothing.
             if let word = ["ALL", "TOPOLOGY", "EDGE", "CORE"].first(where: { $0 == text.uppercased() && $0 != text }) {
-                warnings.add("'\(text)' is interpreted as an agent name; did you mean \(word)?")
+                warnings.add(.lowercaseSelector, "'\(text)' is interpreted as an agent name; did you mean \(word)?", ["name": text])
             }
             return try understanding { try AgentSelector(text) }
         }
@@ -26,7 +27,7 @@ extension RouteRequest {
         guard let text = text(name) else { return nil }
         // Far above any rate, and within the range of integers.
         guard let number = Double(text), number.isFinite, abs(number) < 1e18 else {
-            throw HTTPProblem.badRequest("\(name)=\(text): expected a number")
+            throw HTTPProblem.invalidParameter(name, "\(name)=\(text): expected a number")
         }
         return number
     }
@@ -37,7 +38,7 @@ extension RouteRequest {
             guard let text = text("aggMode") else { return nil }
             guard let mode = ActiveFlowsQuery.Mode(rawValue: text.lowercased()) else {
                 let known = ActiveFlowsQuery.Mode.allCases.map(\.rawValue).joined(separator: ", ")
-                throw HTTPProblem.badRequest("aggMode=\(text): expected one of \(known)")
+                throw HTTPProblem.invalidParameter("aggMode", "aggMode=\(text): expected one of \(known)")
             }
             return mode
         }

@@ -3,17 +3,20 @@
 package import HTTPRouter
 package import JSON
 internal import NIOCore
+internal import ResponseCodes
 internal import Transport
 
 extension RouteRequest {
     package func json(bytesMax: Int) throws -> JSONValue {
         let text = http.body.getBytes(at: http.body.readerIndex, length: http.body.readableBytes) ?? []
-        guard !text.isEmpty else { throw HTTPProblem.badRequest("the request body is empty: expected JSON") }
+        guard !text.isEmpty else {
+            throw HTTPProblem(400, "the request body is empty: expected JSON", code: .invalidJSON)
+        }
         guard text.count <= bytesMax else { throw HTTPProblem(413, "the request body exceeds \(bytesMax) bytes") }
         do throws(JSONSyntaxError) {
-            return try RelaxedJSON.parse(text, sizeMax: bytesMax, warn: warnings.add)
+            return try RelaxedJSON.parse(text, sizeMax: bytesMax) { warnings.add(.duplicateMember, $0) }
         } catch {
-            throw HTTPProblem.badRequest(error.description)
+            throw HTTPProblem(400, error.description, code: .invalidJSON)
         }
     }
 }

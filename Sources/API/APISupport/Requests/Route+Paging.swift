@@ -21,7 +21,7 @@ extension RouteRequest {
     package func page(size: Int? = nil) throws -> ListPage {
         let search = text("search") ?? ""
         guard search.utf8.count <= SearchWords.bytesMax else {
-            throw HTTPProblem.badRequest("search: at most \(SearchWords.bytesMax) bytes are allowed")
+            throw HTTPProblem.invalidParameter("search", "search: at most \(SearchWords.bytesMax) bytes are allowed")
         }
         let offset = try count("offset", default: 0, max: Self.itemsMax)
         let size = try size ?? count("limit", default: Self.itemsMax, max: Self.itemsMax)

@@ -1,6 +1,7 @@
 // The interval and the step of a request.
 
 package import HTTPRouter
+internal import ResponseCodes
 package import ShardEngine
 
 extension RouteRequest {
@@ -27,7 +28,8 @@ extension RouteRequest {
             return (round.first { $0 >= least } ?? (least + day - 1) / day * day) * 1_000_000_000
         }
         guard let step = TimeText.duration(text[...]), step > 0 else {
-            throw HTTPProblem.badRequest(
+            throw HTTPProblem.invalidParameter(
+                "step",
                 "step=\(text): expected a positive number of milliseconds, or a duration such as 10s, 5m or 1h")
         }
         return step * 1_000_000
@@ -37,7 +39,8 @@ extension RouteRequest {
     package func time(_ name: String, now: Int64) throws -> Int64? {
         guard let text = text(name) else { return nil }
         guard let time = TimeText.time(text, now: now), (0...TimeText.millisecondsMax).contains(time) else {
-            throw HTTPProblem.badRequest(
+            throw HTTPProblem.invalidParameter(
+                name,
                 """
                 \(name)=\(text): expected epoch milliseconds, an RFC 3339 time such as 2026-01-31T12:00:00Z, or a \
                 relative time such as -15m
@@ -47,11 +50,12 @@ extension RouteRequest {
         // Not an error, because captures may have such times. As seconds, these are the years 1973 to 2286.
         if Double(text) != nil, (100_000_000..<10_000_000_000).contains(time) {
             warnings.add(
+                .timeInSeconds,
                 """
                 \(name)=\(text) is a time in 1970: the unit is milliseconds, not seconds; did you mean \
                 \(name)=\(time * 1000)?
-                """
-            )
+                """,
+                ["parameter": name])
         }
         return time
     }

@@ -8,6 +8,7 @@ internal import MetricCatalogue
 package import Queries
 package import QueryDistribution
 package import QueryScope
+internal import ResponseCodes
 
 package struct NameChecker: Sendable {
     private let queries: QueryCoordinator
@@ -27,7 +28,7 @@ package struct NameChecker: Sendable {
         let flows = queries.definitions().flows
         for name in absent.prefix(Self.namesMax) where flows[name] == nil {
             guard let meant = slip(of: name, among: catalogue.names + flows.keys.ordered()) else { continue }
-            request.warnings.add("unknown metric '\(name)'\(didYouMean([meant]))")
+            request.warnings.add(.unknownMetric, "unknown metric '\(name)'\(didYouMean([meant]))", ["name": name])
         }
     }
 
@@ -56,11 +57,12 @@ package struct NameChecker: Sendable {
         for name in absent.prefix(Self.namesMax)
         where !seen.contains(name) && slip(of: name, among: catalogue.names + flows.keys.ordered()) == nil {
             request.warnings.add(
+                .unknownMetric,
                 """
                 query parameters are filters on this endpoint: no data source has the metric '\(name)', so nothing \
                 matches
-                """
-            )
+                """,
+                ["name": name])
         }
     }
 
@@ -69,7 +71,9 @@ package struct NameChecker: Sendable {
     {
         let known = queries.definitions().names(of: kind)
         for name in definitions.prefix(Self.namesMax) where !known.contains(name) {
-            request.warnings.add("unknown \(kind.noun) '\(name)'\(didYouMean(closest(to: name, among: known)))")
+            request.warnings.add(
+                .unknownDefinition, "unknown \(kind.noun) '\(name)'\(didYouMean(closest(to: name, among: known)))",
+                ["kind": String(kind.path.dropFirst()), "name": name])
         }
     }
 }

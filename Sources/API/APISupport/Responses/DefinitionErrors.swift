@@ -4,7 +4,8 @@ package import ActiveDefinitions
 package import DataFiles
 package import Definitions
 package import FlowLanguage
-internal import HTTPRouter
+package import HTTPRouter
+package import ResponseCodes
 package import Transport
 
 /// The answer to a change.
@@ -17,9 +18,9 @@ package func refusingInvalidChanges<Result>(_ change: () async throws -> Result)
     do {
         return try await change()
     } catch let error as DefinitionError {
-        throw HTTPProblem.badRequest(error.description)
+        throw HTTPProblem(refusing: error)
     } catch let error as FlowRefusal {
-        throw HTTPProblem.badRequest(error.reason)
+        throw HTTPProblem(400, error.reason, code: .invalidDefinition)
     } catch let error as StoreError {
         throw HTTPProblem(notKept: error)
     }
@@ -32,7 +33,19 @@ extension DefinitionService {
     }
 }
 
+extension ResponseWarning {
+    /// The warning about a probable mistake in a definition that is accepted.
+    package init(suspecting error: DefinitionError) {
+        self.init(.suspectDefinition, error.description, ["member": error.place.isEmpty ? nil : error.place])
+    }
+}
+
 extension HTTPProblem {
+    package init(refusing error: DefinitionError) {
+        let member: String? = error.place.isEmpty ? nil : error.place
+        self.init(400, error.description, code: .invalidDefinition, parameters: ["member": member])
+    }
+
     /// The response to a change that was refused because it could not be stored.
     package init(notKept error: StoreError) {
         switch error.reason {
@@ -44,9 +57,9 @@ extension HTTPProblem {
                 """
                 the change is not active, but may have been stored for the next leader: send it again, or send the intended state; \
                 \(error.message)
-                """)
+                """, code: .outcomeUnknown)
         case .diskFull, .tooLarge: self.init(507, "nothing was changed: \(error.message)")
-        default: self.init(500, "nothing was changed: \(error.message)")
+        default: self.init(500, "nothing was changed: \(error.message)", code: .notStored)
         }
     }
 }
@@ -58,11 +71,13 @@ extension TemporaryFlows {
             return try await name(of: definition)
         } catch let error as LimitReached {
             throw HTTPProblem(
-                503, "there are already \(error.count) temporary flow definitions, which is the limit: try again later")
+                503, "there are already \(error.count) temporary flow definitions, which is the limit: try again later",
+                code: .limitReached, parameters: ["limit": error.count])
         } catch let error as DefinitionError {
-            throw HTTPProblem(error.reason == .limitExceeded ? 503 : 400, error.description)
+            guard error.reason == .limitExceeded else { throw HTTPProblem(refusing: error) }
+            throw HTTPProblem(503, error.description, code: .limitReached)
         } catch let error as FlowRefusal {
-            throw HTTPProblem.badRequest(error.reason.description)
+            throw HTTPProblem(400, error.reason.description, code: .invalidDefinition)
         } catch let error as StoreError {
             throw HTTPProblem(500, error.message)
         }

@@ -3,6 +3,7 @@
 internal import History
 package import HTTPRouter
 internal import QueryScope
+internal import ResponseCodes
 internal import Transport
 
 extension Route {
@@ -40,8 +41,10 @@ package func readingHistory<Result>(_ body: () async throws -> Result) async thr
     } catch let error as QueryError {
         throw HTTPProblem.badRequest(error.message)
     } catch HistoryError.disabled {
-        throw HTTPProblem.notFound(
-            "the history is disabled: start the server or the workers without --history-memory 0")
+        throw HTTPProblem(
+            404,
+            "the history is disabled: start the server or the workers without --history-memory 0",
+            code: .historyDisabled)
     } catch HistoryError.busy {
         throw HTTPProblem(
             429,
@@ -51,9 +54,11 @@ package func readingHistory<Result>(_ body: () async throws -> Result) async thr
             """,
             headers: ["retry-after": "1"])
     } catch HistoryError.workloadsNotLoaded {
-        throw HTTPProblem(503, "a node has not loaded the workloads yet; try again", headers: ["retry-after": "1"])
+        throw HTTPProblem(
+            503, "a node has not loaded the workloads yet; try again", code: .notReady, headers: ["retry-after": "1"])
     } catch HistoryError.labelsNotLoaded {
-        throw HTTPProblem(503, "a node has not loaded the labels yet; try again", headers: ["retry-after": "1"])
+        throw HTTPProblem(
+            503, "a node has not loaded the labels yet; try again", code: .notReady, headers: ["retry-after": "1"])
     } catch let error as HostUnavailable {
         throw HTTPProblem(503, "a worker failed during the query (\(error)); try again")
     }

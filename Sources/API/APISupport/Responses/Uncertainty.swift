@@ -3,6 +3,7 @@
 package import HTTPRouter
 package import JSON
 package import QueryScope
+internal import ResponseCodes
 package import TrafficQueries
 package import Transport
 
@@ -14,7 +15,7 @@ extension RouteRequest {
     }
 
     package func warn(about caveats: [Caveat]) {
-        for caveat in caveats { warnings.add(caveat.text) }
+        for caveat in caveats { warnings.add(caveat.warning) }
     }
 }
 

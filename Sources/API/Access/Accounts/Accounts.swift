@@ -3,6 +3,7 @@
 internal import Bytes
 internal import HTTPRouter
 internal import JSON
+internal import ResponseCodes
 
 struct Accounts: Sendable {
     struct Session: Equatable, Sendable {
@@ -39,7 +40,9 @@ struct Accounts: Sendable {
             throw HTTPProblem.notFound("there is no \(kind.rawValue) named \(name)")
         }
         guard exists || users.credentials.count < Accounts.credentialsMax else {
-            throw HTTPProblem(409, "the limit of \(Accounts.credentialsMax) users and tokens is reached; remove one")
+            throw HTTPProblem(
+                409, "the limit of \(Accounts.credentialsMax) users and tokens is reached; remove one",
+                code: .limitReached, parameters: ["limit": Accounts.credentialsMax])
         }
         users = try UsersFile(users.bytes(replacing: kind, named: name, with: credential))
     }

@@ -16,6 +16,7 @@ package import MetricCatalogue
 package import Monitors
 internal import NIOCore
 package import Notifications
+internal import ResponseCodes
 internal import Transport
 
 package enum DefinitionRoutes {
@@ -56,7 +57,7 @@ package enum DefinitionRoutes {
         }
 
         func warn(aboutNamesIn new: DefinitionSet, changedSince old: DefinitionSet, _ request: RouteRequest) async {
-            for warning in await fabric?.warnings(aboutNamesIn: new, changedSince: old) ?? [] { request.warnings.add(warning) }
+            for text in await fabric?.warnings(aboutNamesIn: new, changedSince: old) ?? [] { request.warnings.add(.nameChange, text) }
         }
 
         fileprivate func bytesMax(of kind: DefinitionKind) -> Int {
@@ -191,7 +192,7 @@ private struct DefinitionResource: Sendable {
     private func warn(about id: DefinitionID, body: JSONValue, _ request: RouteRequest) {
         let ineffective = service.active.definition(of: kind, name: id.name)?.ineffectiveParts(at: DefinitionService.now)
         for error in kind.emptySelectors(in: body).map(\.error) + (ineffective ?? []) {
-            request.warnings.add("\(id.locating(error))")
+            request.warnings.add(ResponseWarning(suspecting: id.locating(error)))
         }
     }
 
@@ -278,11 +279,11 @@ private struct DefinitionResource: Sendable {
         var (definition, warnings) = try await read(request)
         warnings += configuration.warnings(about: definition, in: await service.current)
         let seen = warnings.contains { $0.missing != nil } ? await configuration.seen(kind == .threshold) : []
-        if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem.badRequest(refusal.description) }
-        for warning in warnings where !(warning.missing.map(seen.contains) ?? false) { request.warnings.add("\(warning.error)") }
+        if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem(refusing: refusal) }
+        for warning in warnings where !(warning.missing.map(seen.contains) ?? false) { request.warnings.add(ResponseWarning(suspecting: warning.error)) }
         for warning in configuration.labels?.latest?.table.warnings(about: definition) ?? [] { request.warnings.add(warning) }
         if kind.needsBGP, configuration.speaker == nil {
-            request.warnings.add("BGP is disabled: start the server with --bgp-start")
+            request.warnings.add(.bgpDisabled, "BGP is disabled: start the server with --bgp-start")
         }
         return definition
     }
@@ -290,7 +291,7 @@ private struct DefinitionResource: Sendable {
     private func read(_ request: RouteRequest) async throws -> (Definition, [DefinitionWarning]) {
         let body = request.http.body
         guard body.readableBytesView.contains(where: { $0 > UInt8(ascii: " ") }) else {
-            throw HTTPProblem.badRequest("the request body is empty: expected the \(kind.noun) as JSON")
+            throw HTTPProblem(400, "the request body is empty: expected the \(kind.noun) as JSON", code: .invalidJSON)
         }
         let bytesMax = configuration.bytesMax(of: kind)
         guard body.readableBytes <= bytesMax else {
@@ -306,16 +307,17 @@ private struct DefinitionResource: Sendable {
                 if text.count > DefinitionRoutes.quickBytes {
                     try current.checkLists(of: kind, named: name, listedCount: RelaxedJSON.listedCount(text))
                 }
-                let json = kind.restForm(of: try RelaxedJSON.parse(text, sizeMax: bytesMax, warn: responseWarnings.add))
+                let parsed = try RelaxedJSON.parse(text, sizeMax: bytesMax) { responseWarnings.add(.duplicateMember, $0) }
+            let json = kind.restForm(of: parsed)
                 var warnings = kind.emptySelectors(in: json).map { DefinitionWarning($0.error, isRefusal: false) }
                 return (try Definition(kind, json: edited?.addingSecrets(to: json) ?? json, &warnings), warnings)
             }
             // Parsing a long request takes up to a second, so do not block other requests.
             return try text.count > DefinitionRoutes.quickBytes ? await onFileThread(read) : read()
         } catch let error as JSONSyntaxError {
-            throw HTTPProblem.badRequest(error.description)
+            throw HTTPProblem(400, error.description, code: .invalidJSON)
         } catch let error as DefinitionError {
-            throw HTTPProblem.badRequest(error.description)
+            throw HTTPProblem(refusing: error)
         }
     }
 

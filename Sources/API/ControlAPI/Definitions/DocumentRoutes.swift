@@ -11,6 +11,7 @@ internal import Monitors
 internal import NetworkModel
 internal import NIOCore
 internal import QueryScope
+internal import ResponseCodes
 internal import Transport
 
 struct DocumentRoutes: Sendable {
@@ -70,7 +71,7 @@ struct DocumentRoutes: Sendable {
                 try check(plan, seen: seen, request)
                 return plan
             } catch let error as DefinitionError {
-                throw HTTPProblem.badRequest(text.describe(error))
+                throw HTTPProblem(400, text.describe(error), code: .invalidDefinition)
             }
         }
         guard applies else { return try await compare(try makePlan(await service.declared), request) }
@@ -112,26 +113,31 @@ struct DocumentRoutes: Sendable {
     private func authorize(_ ids: [DefinitionID], in set: DefinitionSet, for caller: Caller) throws {
         guard let denied = ids.first(where: { !caller.has($0.roleToChange(in: set)) }) else { return }
         let role = denied.roleToChange(in: set).rawValue
-        throw HTTPProblem(403, "\(denied.title): changing it, or comparing its secrets, needs the role \(role)")
+        throw HTTPProblem(
+            403, "\(denied.title): changing it, or comparing its secrets, needs the role \(role)", code: .roleRequired,
+            parameters: ["role": "\(role)"])
     }
 
     /// Names are looked up in the new set, so the order of the document does not matter.
     private func check(_ plan: DefinitionPlan, seen: Set<String>, _ request: RouteRequest) throws {
         if plan.keepsEmergencyStop {
             request.warnings.add(
+                .emergencyStopActive,
                 "the emergency stop remains active, so the mode stays watch; "
                     + "to end it, apply with --resume-mitigation (resumeMitigation=true)")
         }
         if request.text("from") != nil, plan.changedRules.isEmpty {
             request.warnings.add(
+                .ineffectiveParameter,
                 "from has no effect, because no label rule changes; "
-                    + "to correct the past, send the rule with PUT /label/NAME/json?from=TIME")
+                    + "to correct the past, send the rule with PUT /label/NAME/json?from=TIME",
+                ["parameter": "from"])
         }
         for (id, definition, ofSyntax) in plan.parsed {
             let warnings = ofSyntax + configuration.warnings(about: definition, in: plan.new)
             if let refusal = warnings.refusal(knowing: seen) { throw id.locating(refusal) }
             for warning in warnings where warning.missing.map(seen.contains) != true {
-                request.warnings.add("\(id.locating(warning.error))")
+                request.warnings.add(ResponseWarning(suspecting: id.locating(warning.error)))
             }
         }
     }

@@ -90,7 +90,7 @@ package struct MatchTranslation: Sendable {
             if let refusal = warnings.refusal(knowing: seen) { throw refusal }
             return MatchExpression.conjunction(other, await unambiguous(filter))
         } catch let error as DefinitionError {
-            throw HTTPProblem.badRequest(error.description)
+            throw HTTPProblem(refusing: error)
         }
     }
 
@@ -116,6 +116,6 @@ package struct MatchTranslation: Sendable {
         let candidates = await hosts.search(name).compactMap(\.name).filter { HostName($0).label == name.lowercased() }
         guard candidates.count > 1 else { return nil }
         let list = candidates.prefix(5).joined(separator: ", ")
-        throw HTTPProblem.badRequest("match: '\(name)' is ambiguous; write one of \(list)")
+        throw HTTPProblem.invalidParameter("match", "match: '\(name)' is ambiguous; write one of \(list)")
     }
 }

@@ -55,7 +55,7 @@ package enum TemporaryFlowRoutes {
             var warnings: [DefinitionWarning] = []
             return try FlowDefinition(json: json, &warnings)
         } catch {
-            throw HTTPProblem.badRequest(error.description)
+            throw HTTPProblem(refusing: error)
         }
     }
 }

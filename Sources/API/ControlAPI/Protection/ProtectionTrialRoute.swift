@@ -10,6 +10,7 @@ internal import Protection
 internal import ProtectionService
 package import QueryDistribution
 internal import QueryScope
+internal import ResponseCodes
 internal import Transport
 
 package enum ProtectionTrialRoute {
@@ -76,10 +77,10 @@ package enum ProtectionTrialRoute {
         var warnings: [DefinitionWarning] = []
         let settings: ProtectionDefinition
         do { settings = try ProtectionDefinition(json: json, &warnings) } catch {
-            throw HTTPProblem.badRequest(error.description)
+            throw HTTPProblem(refusing: error)
         }
-        if let refusal = warnings.refusal() { throw HTTPProblem.badRequest(refusal.description) }
-        for warning in warnings { request.warnings.add("\(warning.error)") }
+        if let refusal = warnings.refusal() { throw HTTPProblem(refusing: refusal) }
+        for warning in warnings { request.warnings.add(ResponseWarning(suspecting: warning.error)) }
         return settings
     }
 }

@@ -40,10 +40,13 @@ package enum GeoRoute {
 
     private static func numbers(of request: RouteRequest) throws -> [UInt32] {
         let texts: [Substring] = request.values("asn").flatMap { $0.split(separator: ",") }
-        guard texts.count <= numbersMax else { throw HTTPProblem.badRequest("asn: at most \(numbersMax) are allowed") }
+        guard texts.count <= numbersMax else {
+            throw HTTPProblem.invalidParameter("asn", "asn: at most \(numbersMax) are allowed")
+        }
         return try texts.map { text in
             guard let number = UInt32(text) else {
-                throw HTTPProblem.badRequest("asn: expected numbers from 0 to \(UInt32.max), such as 64496")
+                throw HTTPProblem.invalidParameter(
+                    "asn", "asn: expected numbers from 0 to \(UInt32.max), such as 64496")
             }
             return number
         }

@@ -119,7 +119,7 @@ package struct PrefixRoutes: Sendable {
         ) { request in
             let neighbor = try await self.neighbor(of: request)
             guard let address = request.text("address").flatMap({ IPAddress($0) })?.unmapped else {
-                throw HTTPProblem.badRequest("missing parameter address: add ?address=203.0.113.7")
+                throw HTTPProblem.missingParameter("address", "missing parameter address: add ?address=203.0.113.7")
             }
             guard let routes = neighbor.routes, let match = routes.match(address),
                 let prefix = AddressPrefix(address, length: Int(match.length))

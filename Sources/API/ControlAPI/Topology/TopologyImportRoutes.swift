@@ -11,6 +11,7 @@ internal import NetworkTopology
 internal import NIOCore
 package import QueryDistribution
 internal import QueryScope
+internal import ResponseCodes
 internal import TopologyImport
 internal import TrafficQueries
 internal import Transport
@@ -62,7 +63,9 @@ package enum TopologyImportRoutes {
         else {
             return false
         }
-        guard ["true", "false"].contains(text) else { throw HTTPProblem.badRequest("\(name): expected true or false") }
+        guard ["true", "false"].contains(text) else {
+            throw HTTPProblem.invalidParameter(name, "\(name): expected true or false")
+        }
         return text == "true"
     }
 
@@ -75,14 +78,16 @@ package enum TopologyImportRoutes {
         }
         let format = try request.text("format").map { text in
             guard let format = TopologyFile.Format(rawValue: text) else {
-                throw HTTPProblem.badRequest("format: expected one of \(formats)")
+                throw HTTPProblem.invalidParameter("format", "format: expected one of \(formats)")
             }
             return format
         }
         let excluded = request.values("exclude").flatMap { $0.split(separator: ",") }.map {
             QueryScope.Pattern(String($0))
         }
-        guard excluded.count <= 100 else { throw HTTPProblem.badRequest("exclude: at most 100 patterns are allowed") }
+        guard excluded.count <= 100 else {
+            throw HTTPProblem.invalidParameter("exclude", "exclude: at most 100 patterns are allowed")
+        }
         @Sendable func topology(of file: TopologyFile, _ known: NodeInterfaces, skipsConflicts: Bool = false) throws
             -> Topology
         {
@@ -112,9 +117,11 @@ package enum TopologyImportRoutes {
                 result = try await onFileThread { try topology(of: file, known ?? NodeInterfaces()) }
             }
             if known == nil {
-                request.warnings.add("the port names were not checked, because the agents' interfaces are unavailable")
+                request.warnings.add(
+                    .portsUnchecked, "the port names were not checked, because the agents' interfaces are unavailable")
             }
-            for warning in file.warnings + warnings(about: known?.unmatchedPorts(of: result) ?? []) {
+            for text in file.warnings { request.warnings.add(.skippedEntries, text) }
+            for warning in warnings(about: known?.unmatchedPorts(of: result) ?? []) {
                 request.warnings.add(warning)
             }
             return result
@@ -123,14 +130,18 @@ package enum TopologyImportRoutes {
         }
     }
 
-    private static func warnings(about ports: [NodeInterfaces.UnmatchedPort]) -> [String] {
+    private static func warnings(about ports: [NodeInterfaces.UnmatchedPort]) -> [ResponseWarning] {
         let shown = ports.prefix(5).map { port in
-            "port \(JSONValue.quotedPrefix(of: port.place.port)) of \(JSONValue.quotedPrefix(of: port.place.node)) "
+            let text =
+                "port \(JSONValue.quotedPrefix(of: port.place.port)) of \(JSONValue.quotedPrefix(of: port.place.node)) "
                 + "matches no interface; the agent "
                 + (port.examples.isEmpty
                     ? "reports no port names" : "has names such as \(port.examples.joined(separator: ", "))")
+            return ResponseWarning(.unmatchedPorts, text, ["node": port.place.node, "port": port.place.port])
         }
         let more = ports.count - shown.count
-        return shown + (more > 0 ? ["\(more) more ports match no interface; see /topology/unmatched/json"] : [])
+        guard more > 0 else { return shown }
+        let text = "\(more) more ports match no interface; see /topology/unmatched/json"
+        return shown + [ResponseWarning(.unmatchedPorts, text)]
     }
 }

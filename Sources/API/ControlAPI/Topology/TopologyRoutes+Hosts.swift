@@ -10,6 +10,7 @@ internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import QueryScope
+internal import ResponseCodes
 internal import ShardEngine
 internal import Transport
 
@@ -25,7 +26,7 @@ extension TopologyRoutes {
             problems: [400: "the address is missing or invalid"]
         ) { request in
             guard let text = request.values("address").last else {
-                throw HTTPProblem.badRequest("missing parameter address: add ?address=…")
+                throw HTTPProblem.missingParameter("address", "missing parameter address: add ?address=…")
             }
             let address = try understanding { try HostAddress(text) }
             return try await hosts(HostQuery(agents: .topology, address: address, hostsMax: HostQuery.hostsMaxMax), for: request)
@@ -47,7 +48,7 @@ extension TopologyRoutes {
             problems: [400: "invalid parameter"]
         ) { request in
             let ifIndex = try request.values("ifindex").last.map { text in
-                guard let number = UInt32(text) else { throw HTTPProblem.badRequest("ifindex=\(text): expected a number") }
+                guard let number = UInt32(text) else { throw HTTPProblem.invalidParameter("ifindex", "ifindex=\(text): expected a number") }
                 return number
             }
             let offset = try request.count("offset", default: 0, max: HostQuery.hostsMaxMax)
@@ -64,7 +65,7 @@ extension TopologyRoutes {
 
     private func lowestMAC(of request: RouteRequest) throws -> MACAddress? {
         guard let text = request.text("minMac") else { return nil }
-        guard case .mac(let mac)? = try? HostAddress(text) else { throw HTTPProblem.badRequest("minMac=\(text): expected a MAC address") }
+        guard case .mac(let mac)? = try? HostAddress(text) else { throw HTTPProblem.invalidParameter("minMac", "minMac=\(text): expected a MAC address") }
         return mac
     }
 
@@ -81,7 +82,7 @@ extension TopologyRoutes {
         let matches = try await queries.gather(HostSearchQuery(query, matching: words), at: instant)
         let all: [HostLocation] = matches.first
         if all.count == query.hostsMax, all.count == HostQuery.hostsMaxMax || request.text("maxHosts") == nil {
-            request.warnings.add("only the first \(all.count) hosts are listed; continue with minMac")
+            request.warnings.add(.listTruncated, "only the first \(all.count) hosts are listed; continue with minMac", ["limit": all.count])
         }
         let found = all.latestPerPort.dropFirst(offset)
         let response = HTTPResponse.json(indent: indent) { json in

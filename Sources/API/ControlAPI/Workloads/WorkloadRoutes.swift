@@ -5,6 +5,7 @@ internal import Bytes
 package import HTTPRouter
 internal import JSON
 package import QueryDistribution
+internal import ResponseCodes
 internal import ShardEngine
 internal import Supervision
 internal import Transport
@@ -98,12 +99,15 @@ package struct WorkloadRoutes: Sendable {
             }
             guard takesAddress else { return }
             request.warnings.add(
+                .sharedWorkloadAddress,
                 "another workload still has one of these addresses; "
                     + "its traffic counts for the later one, in all VRFs and at all agents")
         }
         if changes.contains(where: { (1_000_000_000..<10_000_000_000).contains(($0.start ?? 0) / Workload.millisecond) }
         ) {
-            request.warnings.add("start is a time in 1970: the unit is milliseconds, not seconds")
+            request.warnings.add(
+                .timeInSeconds, "start is a time in 1970: the unit is milliseconds, not seconds", ["parameter": "start"]
+            )
         }
         if let start = changes.filter({ $0.hosts?.isEmpty == false }).compactMap(\.start).min() {
             await hosts.catchUp(
@@ -209,7 +213,8 @@ package struct WorkloadRoutes: Sendable {
         var byteCount = 0
         for index in page.indices {
             guard byteCount < listedBytesMax else {
-                request.warnings.add("the page is too large and was truncated; continue with offset=\(index)")
+                request.warnings.add(
+                    .listTruncated, "the page is too large and was truncated; continue with offset=\(index)")
                 return page[..<index]
             }
             byteCount += page[index].byteCount
@@ -251,7 +256,8 @@ package struct WorkloadRoutes: Sendable {
         ) { request in
             let texts = request.values("address").flatMap { $0.split(separator: ",").map(String.init) }
             guard (1...Self.addressesMax).contains(texts.count) else {
-                throw HTTPProblem.badRequest(
+                throw HTTPProblem.invalidParameter(
+                    "address",
                     "address: expected 1 to \(Self.addressesMax) IP addresses, separated by commas")
             }
             let table = try await service.table()
@@ -261,7 +267,7 @@ package struct WorkloadRoutes: Sendable {
             var body = JSONObject()
             for text in texts {
                 guard let address = IPAddress(text) else {
-                    throw HTTPProblem.badRequest("address=\(text): expected an IP address")
+                    throw HTTPProblem.invalidParameter("address", "address=\(text): expected an IP address")
                 }
                 let workload = table.owner(of: address, at: time)
                 var owner = workload?.summaryJSON

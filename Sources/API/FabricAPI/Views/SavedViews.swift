@@ -6,6 +6,7 @@ internal import JSON
 package import Logging
 internal import Migrations
 package import RecordStorage
+internal import ResponseCodes
 package import Supervision
 
 package actor SavedViews: PersistentService {
@@ -40,7 +41,9 @@ package actor SavedViews: PersistentService {
         if wanted[name] == nil {
             guard view != nil else { throw HTTPProblem.notFound("view not found; see /views/json") }
             guard wanted.count < SavedViews.countMax else {
-                throw HTTPProblem(409, "the limit of \(SavedViews.countMax) views is reached; delete one")
+                throw HTTPProblem(
+                    409, "the limit of \(SavedViews.countMax) views is reached; delete one", code: .limitReached,
+                    parameters: ["limit": SavedViews.countMax])
             }
         }
         // It may come from a backup.
