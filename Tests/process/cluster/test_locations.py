@@ -1,7 +1,7 @@
 """Replicas are on other machines than their primaries, and a cluster that cannot separate them says so."""
 
-from server.test_doctor import doctor
 from weirtest.clusters import *
+from weirtest.diagnostics import doctor
 
 SHARDS = 32
 

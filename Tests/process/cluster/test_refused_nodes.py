@@ -1,9 +1,9 @@
 """Nodes that a cluster refuses: they are reported, and they take no datagrams from the nodes that it admits."""
 
 import pytest
-from server.test_doctor import doctor, told
 from weirtest import streams
 from weirtest.clusters import *
+from weirtest.diagnostics import doctor, told
 
 SECRET, OTHER_SECRET = "0123456789abcdef-first", "0123456789abcdef-second"
 AGENTS = 100

@@ -6,10 +6,10 @@ import shutil
 
 import pytest
 from alerts.support import Switch, hooks, incidents, pages, put, wait_page
-from server.test_doctor import doctor, told
 from weirtest import check, equal, wait_equal, wait_until
 from weirtest.clusters import Etcd, clustered
 from weirtest.console import Console
+from weirtest.diagnostics import doctor, told
 from weirtest.ports import free_port
 
 SMALL = ["--shards", 16]

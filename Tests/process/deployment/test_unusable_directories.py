@@ -4,8 +4,8 @@ import ctypes
 import shutil
 
 import pytest
-from server.test_hosts import require_namespaces
 from weirtest import *
+from weirtest.prerequisites import require_namespaces
 
 from deployment.test_ordinary_user import NOBODY
 

@@ -5,10 +5,10 @@ import os
 import time
 
 import pytest
-from server.test_doctor import doctor
 from weirtest import capture, check, datagram, equal, running, serving, wait_equal, wait_until
 from weirtest.clusters import clustered
 from weirtest.compatibility.directory_bucket import serving_bucket
+from weirtest.diagnostics import doctor
 
 from history.test_cluster import COUNTS, sending, wait_settled
 from history.test_flows import packet, replayed, totals

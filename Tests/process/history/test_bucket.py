@@ -12,10 +12,10 @@ from typing import ClassVar
 
 import pytest
 from deployment.test_kubernetes import tool
-from server.test_doctor import doctor
 from weirtest import capture, check, datagram, equal, running, serving, wait_equal, wait_until
 from weirtest.buckets import ACCESS_KEY, SECRET_KEY, seaweedfs
 from weirtest.clusters import clustered
+from weirtest.diagnostics import doctor
 from weirtest.links import Link
 
 from history.test_cluster import COUNTS, sending, wait_settled

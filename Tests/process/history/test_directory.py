@@ -4,8 +4,8 @@ import re
 import resource
 from typing import NamedTuple
 
-from server.test_doctor import doctor
 from weirtest import *
+from weirtest.diagnostics import doctor
 
 from history.test_flows import START, incompressible, packet, replayed, steady, totals
 from history.test_ports import polls

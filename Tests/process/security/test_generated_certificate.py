@@ -6,9 +6,9 @@ import ssl
 import subprocess
 
 from cluster.test_tls import Authority, install, options
-from server.test_doctor import doctor
 from weirtest import check, equal, serving, wait_equal, wait_until
 from weirtest.clusters import clustered
+from weirtest.diagnostics import doctor
 
 from security.test_tls_clients import curl
 

@@ -1,17 +1,8 @@
 """Starts on hosts that differ from the test machine, imitated with network and mount namespaces."""
 
-import shutil
-
 import pytest
 from weirtest import *
-
-
-def require_namespaces():
-    if not (
-        shutil.which("ip")
-        and subprocess.run(["unshare", "-nm", "true"], capture_output=True, check=False).returncode == 0
-    ):
-        pytest.skip("needs iproute2 and the permission to create namespaces")
+from weirtest.prerequisites import require_namespaces
 
 
 def command(setup, *arguments):
