@@ -6,22 +6,12 @@ import itertools
 
 import pytest
 from weirtest import *
+from weirtest.bgp_options import SERVER
 from weirtest.tables import Peer, Route, packed, update
 from weirtest.traffic import packet_sample
 
 pytestmark = pytest.mark.timeout(200)
 
-SERVER = [
-    "--http-hostname",
-    "127.0.0.1",
-    "--bgp-start",
-    "--bgp-address",
-    "127.0.0.1",
-    "--bgp-port",
-    "0",
-    "--sflow-port",
-    "0",
-]
 SYSTEM = 65010
 # Two agents on the way of all packets, which come in at port 1 and go out at port 2.
 AGENTS = ["10.0.0.1", "10.0.0.2"]

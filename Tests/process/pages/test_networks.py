@@ -7,10 +7,10 @@ import pathlib
 import struct
 
 import pytest
-from bgp.test_traffic import SERVER as SERVER_WITH_BGP
 from history.test_dedup import packet
 from history.test_directory import SAMPLES, batches
 from weirtest import CAPTURE_START, ROOT, Server, address, check, equal, framed, serving, wait_until
+from weirtest.bgp_options import SERVER as SERVER_WITH_BGP
 from weirtest.browser import Browser
 from weirtest.captures import replay
 from weirtest.clusters import clustered
