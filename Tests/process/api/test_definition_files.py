@@ -8,6 +8,8 @@ from weirtest import ROOT, check, equal, serving, wait_until
 from weirtest.clusters import clustered
 from weirtest.scripts import LOOPBACK
 
+from api.definitions_command import apply, run
+
 EXAMPLE = re.search(r"```yaml\n(.*?)```", (ROOT / "deploy/docs/definitions.md").read_text(), re.DOTALL)[1]
 SECRETS = """
 notifications:
@@ -16,17 +18,6 @@ neighbors:
   edge: {address: 127.0.0.2, as: 65000, password: hunter2}
 """
 ROUTE = {"prefix": "203.0.113.7", "nexthop": "198.51.100.66"}
-
-
-def run(server, action, text=None, *options):
-    file = [] if text is None else ["-"]
-    return command("definitions", action, *file, "--server", f"http://127.0.0.1:{server.http}", *options, stdin=text)
-
-
-def apply(server, text, *options):
-    done = run(server, "apply", text, *options)
-    check("the apply succeeds", done.returncode == 0, done.stderr)
-    return done.stdout
 
 
 def test_an_export_changes_nothing(directory):

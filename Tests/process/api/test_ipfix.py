@@ -11,6 +11,7 @@ import subprocess
 import threading
 
 from weirtest import *
+from weirtest.flow_collectors import daemon
 
 # Numbers in the IANA registry "IPFIX Information Elements", with their names and formats in this test.
 NUMBER = lambda data: int.from_bytes(data, "big")
@@ -203,21 +204,6 @@ def free_udp_port():
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
         probe.bind(("127.0.0.1", 0))
         return probe.getsockname()[1]
-
-
-@contextlib.contextmanager
-def daemon(arguments, log, is_ready):
-    """Runs a collector, which is ended with SIGINT so that it writes its records."""
-    with open(log, "w") as output:
-        process = subprocess.Popen(arguments, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
-        try:
-            wait_until(f"{arguments[0]} listens", lambda: is_ready in pathlib.Path(log).read_text(), 20)
-            yield
-            process.send_signal(signal.SIGINT)
-            process.wait(20)
-        finally:
-            process.kill()
-            process.wait(10)
 
 
 def by_tshark(messages, folder):

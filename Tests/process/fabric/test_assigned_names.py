@@ -7,7 +7,7 @@ from urllib.parse import urlencode
 
 import pytest
 from alerts.test_causes import notifying
-from api.test_definition_files import apply, run
+from api.definitions_command import apply, run
 from security.accounts import command
 from weirtest import (
     CAPTURE_START,

@@ -8,10 +8,10 @@ import struct
 import threading
 
 import pytest
-from api.test_names import serve_names
 from weirtest import CAPTURE_START, check, equal, wait_equal, wait_until
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.dns import serve_names
 from weirtest.faults import simulate_faults
 from weirtest.inputs import input_file
 from weirtest.switches import Network, frame, mac, replayed

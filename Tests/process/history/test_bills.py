@@ -6,7 +6,7 @@ import random
 import re
 
 import pytest
-from api.test_definition_files import apply, run
+from api.definitions_command import apply, run
 from weirtest import capture, check, equal, wait_equal
 from weirtest.customers import LETTERS, MIDNIGHT, Customers, Port
 from weirtest.inputs import input_file

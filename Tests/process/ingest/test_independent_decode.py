@@ -9,9 +9,9 @@ import shutil
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from api.test_flows import check_rates, smoothed_rates
 from weirtest import *
 from weirtest.captures import simulated
+from weirtest.independent_decode import check_rates, smoothed_rates
 
 SECONDS = 60
 # Names of tshark's fields, and of the metrics that are their rates.

@@ -12,7 +12,6 @@ import subprocess
 import threading
 
 import pytest
-from api.test_ipfix import daemon
 from security.accounts import command
 from weirtest import (
     SEED,
@@ -32,6 +31,7 @@ from weirtest import (
     wait_until,
 )
 from weirtest.clusters import clustered
+from weirtest.flow_collectors import daemon
 from weirtest.threads import thread_files
 from weirtest.traffic import packet_sample
 
