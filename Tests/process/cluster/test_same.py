@@ -2,9 +2,9 @@
 and into clusters of one, two, three and seven workers, with definitions, and some fifty queries are compared."""
 
 import pytest
-from ingest.test_serve_replay import QUERIES
 from weirtest.captures import fabric
 from weirtest.clusters import *
+from weirtest.fabric_responses import QUERIES
 
 pytestmark = pytest.mark.timeout(240)
 

@@ -4,11 +4,11 @@ of one server with few bytes."""
 import json
 
 import pytest
-from ingest.test_load_generators import compiled, run
 from weirtest import check, equal, serving, wait_equal
 from weirtest.captures import replay
 from weirtest.clusters import clustered, request
 from weirtest.compatibility.comparison import prometheus_series
+from weirtest.load_generators import compiled, run
 
 pytestmark = pytest.mark.timeout(240)
 

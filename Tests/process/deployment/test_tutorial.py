@@ -8,8 +8,8 @@ import shutil
 import subprocess
 
 import pytest
-from ingest.test_open_vswitch import open_vswitch
 from weirtest import ROOT, equal, wait_equal, weir
+from weirtest.ovs import open_vswitch
 
 CLONE_NEWNS = 0x20000
 STEP = re.compile(r"^```sh\n(.*?)^```\n(?:```text\n(.*?)^```\n)?", re.M | re.S)

@@ -11,8 +11,8 @@ import contextlib
 import socket
 
 import pytest
-from ingest.test_open_vswitch import open_vswitch, run
 from weirtest import check, equal, figure, serving, wait_equal, wait_until
+from weirtest.ovs import open_vswitch, run
 from weirtest.switches import cables, frame, mac, problems
 
 AGENTS = {"leaf1": "127.0.0.11", "spine": "127.0.0.10", "leaf2": "127.0.0.12"}

@@ -7,9 +7,9 @@ import math
 import shutil
 
 import pytest
-from ingest.test_independent_decode import samples
 from weirtest import *
 from weirtest.captures import replay, simulated
+from weirtest.independent_decode import samples
 from weirtest.traffic import packet_sample
 
 START = CAPTURE_START * 1000

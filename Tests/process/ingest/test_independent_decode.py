@@ -4,14 +4,12 @@ that with more kinds of agents; this one needs nothing but Debian's packages."""
 
 import collections
 import math
-import re
 import shutil
-from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from weirtest import *
 from weirtest.captures import simulated
-from weirtest.independent_decode import check_rates, smoothed_rates
+from weirtest.independent_decode import Sample, check_rates, samples, smoothed_rates
 
 SECONDS = 60
 # Names of tshark's fields, and of the metrics that are their rates.
@@ -50,57 +48,6 @@ FLOWS = {
     "ended": {**PAIRS, "log": True, "activeTimeout": 1, "t": 0.1},
     **{name: {**PAIRS, "keys": ",".join(kind.keys), "filter": kind.filter} for name, kind in KINDS.items()},
 }
-
-
-class Sample:
-    """A sample as tshark prints it: the first value of each field, and the addresses of the sampled packet."""
-
-    def __init__(self, time: float, agent: str, uptime: int) -> None:
-        self.time, self.agent, self.uptime, self.fields, self.pair = time, agent, uptime, dict[str, str](), ""
-
-    @property
-    def source(self) -> str:
-        return self.fields.get("Index") or self.fields["Source ID index"]
-
-    @property
-    def octets(self) -> int:
-        """What a flow sample stands for."""
-        return int(self.fields["Frame Length"]) * int(self.fields["Sampling rate"].split()[3])
-
-    def key(self, fields: Iterable[str]) -> str:
-        """The values of fields as a flow's key. tshark's MAC addresses end in `(02:01:00:00:01:0a)`."""
-        values = (self.fields[field] for field in fields)
-        return ",".join(value[-18:-1].replace(":", "") if value.endswith(")") else value for value in values).upper()
-
-
-def samples(capture: pathlib.Path) -> Iterator[Sample]:
-    """All samples of a capture, in their order."""
-    with subprocess.Popen(
-        ["tshark", "-r", capture, "-O", "frame,sflow"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
-    ) as tshark:
-        time, agent, uptime, sample = 0.0, "", 0, None
-        for line in tshark.stdout or []:
-            # Below a row of bits, the field stands behind it: `0000 0001 = Index: 1`.
-            name, _, value = line.strip().rpartition(" = ")[2].partition(": ")
-            if name == "Epoch Time":
-                if sample:
-                    yield sample
-                sample, time = None, float(value.split()[0])
-            elif name == "Agent address":
-                agent = value
-            elif name == "SysUptime":
-                uptime = int(value.partition("(")[2].removesuffix("ms)"))
-            elif re.fullmatch(r"(Expanded )?(flow|counters) sample, seq \d+", name, re.IGNORECASE):
-                if sample:
-                    yield sample
-                sample = Sample(time, agent, uptime)
-            elif sample and "Frame Length" in sample.fields and re.match(r"Internet Protocol Version \d, Src", name):
-                # The outermost packet; tunnels have more.
-                sample.pair = sample.pair or value.replace(" Dst: ", "")
-            elif sample:
-                sample.fields.setdefault(name, value)
-        if sample:
-            yield sample
 
 
 def check_flows(server: Server, read: list[Sample]) -> None:

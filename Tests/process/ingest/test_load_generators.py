@@ -2,30 +2,20 @@
 
 import hashlib
 import json
-import subprocess
 import sys
 
 import pytest
-from weirtest import ROOT, check, equal, wait_equal, weir
+from weirtest import check, equal, wait_equal, weir
 from weirtest.inputs import input_file
+from weirtest.load_generators import LOAD, compiled, run
 from weirtest.switches import replayed
 
-LOAD = ROOT / "Tests/Tools/Load"
 LOAD_SHA256 = "066573da66358eeb6109f640e1197121074a28da48bda21687a8ecaf1935bb0f"
 TRAITS_SHA256 = {
     "": "cb5a8000916ef723d2de413d1080e2087f179e98577b790d86b8d368758d14a8",
     "churn,pods": "66443b199a1cd6394906b09e3d410933b1eb9bd57fbeb7520952ac089bfbe67f",
     "churn,pods,vxlan,dual": "0fa144e3e84c8bd795a123b7b7c2fd4257d7c8d325957ad555b4f1e8bae868fb",
 }
-
-
-def run(*command):
-    return subprocess.check_output(list(map(str, command)), text=True)
-
-
-def compiled(name, directory):
-    run("clang", "-O1", "-Wall", "-Werror", "-o", directory / name, LOAD / f"{name}.c", "-lm")
-    return directory / name
 
 
 def test_benchmark_load(server, directory):

@@ -4,23 +4,16 @@ own.
 h1 -- s1 -- s2 == s3 -- h2        s2 and s3 are connected by an LACP bond, of which the topology names one member
 """
 
-import contextlib
-import ctypes
 import json
 import math
-import os
-import pathlib
-import shutil
 import socket
 import struct
-import subprocess
 import time
 
 import pytest
-from weirtest import CACHE, check, equal, serving, wait_equal, wait_until
+from weirtest import check, equal, serving, wait_equal, wait_until
+from weirtest.ovs import open_vswitch, run
 
-CLONE_NEWNET = 0x40000000
-UNPACKED = CACHE / "ovs-vswitchd"
 SOURCE, DESTINATION = "198.51.100.1", "203.0.113.9"
 FRAMES, FRAME_BYTES, T = 200, 1000, 600
 CABLES = [
@@ -34,55 +27,6 @@ LINKS = {
     "s1-s2": {"node1": "s1", "port1": "s1-eth2", "node2": "s2", "port2": "s2-eth1"},
     "s2-s3": {"node1": "s2", "port1": "s2-eth2", "node2": "s3", "port2": "s3-eth1"},
 }
-
-
-def run(command):
-    return subprocess.run(command.split(), check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-@contextlib.contextmanager
-def daemon(*command):
-    process = subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL)
-    try:
-        yield
-    finally:
-        process.kill()
-        process.wait()
-
-
-@contextlib.contextmanager
-def open_vswitch(directory, cables, bridges):
-    """Moves the test's process, and so everything that it starts, into a new namespace with veth pairs and bridges
-    without ports."""
-    vswitchd = shutil.which("ovs-vswitchd") or shutil.which(
-        "ovs-vswitchd", path=UNPACKED / "usr/lib/openvswitch-switch"
-    )
-    schemas = [
-        path
-        for root in (pathlib.Path("/"), UNPACKED)
-        if (path := root / "usr/share/openvswitch/vswitch.ovsschema").exists()
-    ]
-    if not (vswitchd and schemas and all(map(shutil.which, ["ovsdb-server", "ovs-vsctl", "ip"]))):
-        pytest.skip("Open vSwitch or iproute2 is missing; Tests/run.sh provides them")
-    if not os.access("/dev/net/tun", os.R_OK | os.W_OK) or ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
-        pytest.skip("no permission to create a network namespace with tap devices")
-    os.environ.update({f"OVS_{name}DIR": str(directory) for name in ("RUN", "LOG", "DB", "SYSCONF")})
-    run("ip link set lo up")
-    for ends in cables:
-        run("ip link add {} type veth peer name {}".format(*ends))
-        for end in ends:
-            # Without link-local addresses the kernel sends nothing.
-            run(f"ip link set {end} addrgenmode none")
-            run(f"ip link set {end} up")
-    run(f"ovsdb-tool create {directory}/conf.db {schemas[0]}")
-    with daemon("ovsdb-server", directory / "conf.db", f"--remote=punix:{directory}/db.sock"):
-        run("ovs-vsctl --retry --no-wait init")
-        with daemon(vswitchd, "--disable-system", "--pidfile"):
-            run(
-                "ovs-vsctl"
-                + "".join(f" -- add-br {name} -- set bridge {name} datapath_type=netdev" for name in bridges)
-            )
-            yield
 
 
 @pytest.fixture

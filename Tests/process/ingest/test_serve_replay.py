@@ -3,52 +3,10 @@ number of shards and for repeated queries."""
 
 from weirtest import *
 from weirtest.captures import AGENTS, fabric
+from weirtest.fabric_responses import QUERIES
 
 NAMES = ["leaf1", "leaf2", "spine1", "spine2"]
 
-QUERIES = [
-    "/agents/json",
-    "/agents/json?agent=192.168.0.11&agent=192.168.0.14",
-    "/agents/json?agent=192.0.2.1",
-    "/datasources/ALL/json",
-    "/datasources/leaf1,spine2/json",
-    "/metrics/json",
-    "/metric/192.168.0.11/json",
-    "/metric/spine2/json",
-    "/metric/ALL/max:ifinutilization/json",
-    "/metric/ALL/ifinutilization,min:ifinutilization,any:ifinutilization/json",
-    "/metric/ALL/sum:ifinoctets,avg:ifinoctets,var:ifinoctets,sdev:ifinoctets/json",
-    "/metric/ALL/med:ifinutilization,q1:ifinutilization,q2:ifinutilization,q3:ifinutilization,iqr:ifinutilization/json",
-    "/metric/ALL/sum:ifinpkts,sum:ifoutpkts,avg:ifindiscards,max:ifouterrors/json",
-    "/metric/ALL/max:load_one,min:load_one,med:load_one,sdev:load_one/json",
-    "/metric/ALL/any:host_name,max:host_name,min:host_name,sum:host_name/json",
-    "/metric/ALL/max:cpu_utilization,avg:cpu_utilization,max:mem_utilization/json",
-    "/metric/ALL/max:no_such_metric,sum:no_such_metric,med:no_such_metric/json",
-    "/metric/leaf1;leaf2/max:ifoututilization,max:ifinutilization/json",
-    "/metric/spine1,spine2/max:ifoututilization,max:ifinutilization/json",
-    "/metric/192.168.0.13/52.ifinoctets,max:52.ifoutoctets,2.1.load_one/json",
-    "/metric/ALL/max:ifinoctets/json?ifname=swp1*",
-    "/metric/ALL/sum:ifinoctets,med:ifinoctets/json?iftype=ethernetCsmacd&ifspeed=10000000000",
-    "/metric/ALL/max:ifinoctets/json?ifname=swp49&ifname=swp50",
-    "/metric/192.0.2.1/max:ifinoctets/json",
-    "/metric/TOPOLOGY/max:ifinoctets/json",
-    "/table/ALL/ifname,ifinutilization,ifoututilization/json",
-    "/table/ALL/ifname,sort:ifinutilization:-10,null:ifoututilization/json",
-    "/table/ALL/sort:ifinutilization:5,ifname/json",
-    "/table/ALL/sort:ifname,ifoperstatus,null:load_one/json",
-    "/table/leaf1,leaf2/host_name,load_one,null:cpu_utilization/json",
-    "/table/ALL/ifname,ifinoctets/json?ifoperstatus=up&ifname=*s0",
-    "/table/ALL/no_such_metric/json",
-    "/dump/ALL/ALL/json",
-    "/dump/ALL/ifinutilization/json",
-    "/dump/ALL/ifname;ifspeed,load_one/json",
-    "/dump/spine1/ALL/json?ifname=*",
-    "/dump/192.168.0.12/ifinoctets/json?ifspeed=1e10",
-    "/dump/192.0.2.1/ALL/json",
-    "/prometheus/metrics/ALL/ALL/txt",
-    "/prometheus/metrics/ALL/ifinoctets,ifoutoctets/txt?iftype=ethernetCsmacd",
-    "/prometheus/metrics/leaf1/load_one,cpu_utilization/txt",
-]
 
 
 def tutorial(server):
