@@ -1,15 +1,20 @@
 """A switch whose ports exceed a threshold on request, receivers that check what Slack and PagerDuty document, and a
 real Alertmanager."""
 
+import contextlib
 import http.server
+import json
 import shutil
 
 import pytest
 from weirtest import *
+from weirtest.captures import replay
 from weirtest.outbound import environment
 
 QUIET = {"env": environment()}
 SECRET = "s3cr3t-T0KEN"
+# Packets per second of a full port.
+LINE_RATE = 12_500_000
 
 
 class Switch(threading.Thread):
@@ -196,3 +201,34 @@ def wait_idle(server, firing):
         return len(answer["alerts"]), sum(one["queued"] for one in answer["destinations"].values())
 
     wait_equal("alerts and queued notifications", state, (firing, 0), 40)
+
+
+@contextlib.contextmanager
+def notifying(capture, directory, definitions, **destination):
+    """Yields the server and the messages, when all are delivered."""
+    name = destination.get("format", "noc")
+    with hooks() as hook:
+        file = directory / "definitions.json"
+        file.write_text(
+            json.dumps(
+                definitions | {"notifications": {name: {"url": hook.url(name), "problems": "warning", **destination}}}
+            )
+        )
+        with serving(*replay(capture, "--define", file), **QUIET) as server:
+            server.wait_line("replayed ", 100)
+            wait_equal(
+                "everything is delivered",
+                lambda: sum(one["queued"] for one in server.json("/alerts/json")["destinations"].values()),
+                0,
+            )
+            yield server, hook.received.get(name, [])
+
+
+def cause(message):
+    return " ".join(
+        [message["name"], *(message["labels"][name] for name in ["node", "port"] if name in message["labels"])]
+    )
+
+
+def last_updates(messages):
+    return list({message["id"]: message for message in messages if message["status"] == "firing"}.values())

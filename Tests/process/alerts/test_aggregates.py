@@ -10,8 +10,9 @@ from weirtest.clusters import clustered
 from weirtest.faults import simulate_faults
 from weirtest.switches import Network, frame
 
+from alerts.support import notifying
+
 from .support import Switch, put
-from .test_causes import notifying
 
 SITES = {"site": {"name": "^(\\w+)-", "labels": {"site": "$1"}}}
 

@@ -5,7 +5,7 @@ from weirtest import equal
 from weirtest.inputs import input_file
 from weirtest.switches import Network, replayed
 
-from .test_forwarding import LINE_RATE
+from alerts.support import LINE_RATE
 
 
 def kinds(path):

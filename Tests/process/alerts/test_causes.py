@@ -2,39 +2,12 @@
 
 import pytest
 from weirtest import *
-from weirtest.captures import replay
 from weirtest.faults import simulate_faults
 from weirtest.inputs import input_file
 
-from .support import QUIET, SECRET, hooks, incidents
+from alerts.support import cause, notifying
 
-
-@contextlib.contextmanager
-def notifying(capture, directory, definitions, **destination):
-    """Yields the server and the messages, when all are delivered."""
-    name = destination.get("format", "noc")
-    with hooks() as hook:
-        file = directory / "definitions.json"
-        file.write_text(
-            json.dumps(
-                definitions | {"notifications": {name: {"url": hook.url(name), "problems": "warning", **destination}}}
-            )
-        )
-        with serving(*replay(capture, "--define", file), **QUIET) as server:
-            server.wait_line("replayed ", 100)
-            wait_equal(
-                "everything is delivered",
-                lambda: sum(one["queued"] for one in server.json("/alerts/json")["destinations"].values()),
-                0,
-            )
-            yield server, hook.received.get(name, [])
-
-
-def cause(message):
-    return " ".join(
-        [message["name"], *(message["labels"][name] for name in ["node", "port"] if name in message["labels"])]
-    )
-
+from .support import SECRET, incidents
 
 LAB = {
     "healthy": [],

@@ -7,12 +7,9 @@ import pytest
 from weirtest import CAPTURE_START, check, equal, framed, opaque
 from weirtest.switches import Network, frame
 
-from .test_causes import cause, notifying
-from .test_impact import last_updates
+from alerts.support import LINE_RATE, cause, last_updates, notifying
 
 DURATION, FAULT, POLLING_SECONDS = 180, 70, 10
-# Packets per second of a full port.
-LINE_RATE = 12_500_000
 LIGHT = LINE_RATE // 10
 DISCARDED, FLOODED = 1 << 30 | 256, 2 << 30
 

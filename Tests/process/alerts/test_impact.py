@@ -12,9 +12,10 @@ from weirtest.faults import simulate_faults
 from weirtest.inputs import input_file
 from weirtest.switches import Network, frame, problems, replayed
 
+from alerts.recorded_fabric import cut, fabric, pages
+from alerts.support import last_updates, notifying
+
 from .support import QUIET, hooks, put
-from .test_causes import notifying
-from .test_masking import cut, fabric, pages
 
 # The topology, and for each page its final severity, its kind and a part of its last summary.
 CASES = {
@@ -39,10 +40,6 @@ PATHS = {
     "verdicts/loop": "source=10.1.0.31&destination=10.1.0.11",
     "verdicts/trunk": "source=10.1.0.11&destination=10.1.0.31",
 }
-
-
-def last_updates(messages):
-    return list({message["id"]: message for message in messages if message["status"] == "firing"}.values())
 
 
 @pytest.mark.parametrize("name", CASES)

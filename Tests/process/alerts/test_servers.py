@@ -6,7 +6,7 @@ import pytest
 from weirtest import counters_sample, equal, port_name
 from weirtest.switches import Network, frame, interface
 
-from .test_causes import cause, notifying
+from alerts.support import cause, notifying
 
 NIC = 101
 UDP = frame(NIC, 2, ttl=64)

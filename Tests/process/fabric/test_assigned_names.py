@@ -6,7 +6,7 @@ import re
 from urllib.parse import urlencode
 
 import pytest
-from alerts.test_causes import notifying
+from alerts.support import notifying
 from api.definitions_command import apply, run
 from security.accounts import command
 from weirtest import (

@@ -7,7 +7,7 @@ import struct
 import subprocess
 
 import pytest
-from alerts.test_causes import notifying
+from alerts.support import notifying
 from weirtest import CAPTURE_START, check, equal, framed, serving, wait_equal, weir
 from weirtest.captures import replay
 from weirtest.clusters import clustered

@@ -4,8 +4,7 @@ import json
 import re
 
 import pytest
-from alerts.support import QUIET, Switch, hooks, put
-from alerts.test_causes import notifying
+from alerts.support import QUIET, Switch, hooks, notifying, put
 from weirtest import CAPTURE_START, check, equal, serving, wait_equal
 from weirtest.console import Console
 from weirtest.scripts import LOOPBACK
