@@ -5,9 +5,9 @@ there is found. Its dashboard has something to show."""
 import http.server
 
 import pytest
-from deployment.test_monitoring import PROMETHEUS, evaluate, prometheus
 from weirtest import *
 from weirtest.browser import CHROMIUM, MISSING, browsing
+from weirtest.monitoring import PROMETHEUS, evaluate, prometheus
 
 pytestmark = pytest.mark.timeout(240)
 

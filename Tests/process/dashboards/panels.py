@@ -6,8 +6,8 @@ import json
 import re
 from typing import Any
 
-from deployment.test_monitoring import ask
 from weirtest import ROOT
+from weirtest.monitoring import ask
 
 # A panel's values by legend, or a table's by row. A value mapping replaces the number with its text.
 Shown = dict[str, float | str]

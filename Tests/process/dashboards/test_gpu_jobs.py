@@ -3,9 +3,9 @@
 import time
 
 import pytest
-from deployment.test_monitoring import PROMETHEUS, configuration, prometheus, value
 from fabric.test_gpu_jobs import fabric, jobs_of
 from weirtest import check, equal, wait_until
+from weirtest.monitoring import PROMETHEUS, configuration, prometheus, value
 
 from .panels import PANELS, Near
 

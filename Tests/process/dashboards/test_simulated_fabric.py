@@ -4,10 +4,11 @@ deploy/grafana is compared with the simulator's truth."""
 import re
 
 import pytest
-from deployment.test_monitoring import BGP, PROMETHEUS, ask, configuration, prometheus, value
 from protection.support import ALLOW_LIST, put
+from weirtest.bgp_options import BGP
 from weirtest.clusters import *
 from weirtest.faults import simulate_faults
+from weirtest.monitoring import PROMETHEUS, ask, configuration, prometheus, value
 
 from . import expected
 from .panels import BOARDS, PANELS, STATS

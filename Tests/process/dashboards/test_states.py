@@ -3,8 +3,8 @@
 import subprocess
 
 import pytest
-from deployment.test_monitoring import PROMETHEUS, PROMTOOL, dashboards, prometheus, value
 from weirtest import CAPTURE_START, ROOT, check, equal, wait_until
+from weirtest.monitoring import PROMETHEUS, PROMTOOL, dashboards, prometheus, value
 
 from .panels import BOARDS, PANELS, STATS, Near
 

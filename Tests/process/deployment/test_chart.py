@@ -6,15 +6,16 @@ import os
 import pathlib
 import re
 import shutil
-import subprocess
 import urllib.parse
 from typing import Any
 
 import pytest
 import yaml
 from weirtest import ROOT, Server, serving
+from weirtest.prerequisites import required_tool
 
-from deployment import test_kubernetes as manifests
+from deployment import manifests
+from deployment.chart import helm, objects
 
 OWN_SECRETS = "secrets.users=weir-users,secrets.tls=weir-tls"
 AGENTS = (
@@ -39,32 +40,6 @@ IGNORED = [
 ]
 
 
-def tool(name: str) -> str:
-    return manifests.tool(name) or pytest.skip(f"{name} is not installed")
-
-
-def helm(*assignments: str, values: dict | str | None = None) -> subprocess.CompletedProcess:
-    return manifests.run(
-        tool("helm"),
-        "template",
-        "weir",
-        ROOT / "k8s/chart",
-        "--namespace=weir",
-        "--values=-",
-        *(f"--set={one}" for one in assignments),
-        input=values if isinstance(values, str) else json.dumps(values or {}),
-    )
-
-
-def objects(done: subprocess.CompletedProcess) -> dict[str, Any]:
-    assert done.returncode == 0, done.stderr
-    return {
-        f"{one['kind']}/{one['metadata']['name']}": one
-        for one in yaml.load_all(done.stdout, yaml.CSafeLoader)
-        if one and one["kind"] != "Namespace"
-    }
-
-
 def normalized(value: Any, name: str = "") -> Any:
     if isinstance(value, dict):
         return {key: normalized(member, key) for key, member in value.items() if (key, member) not in IGNORED}
@@ -75,13 +50,15 @@ def normalized(value: Any, name: str = "") -> Any:
 
 @pytest.mark.parametrize("overlay", OVERLAYS)
 def test_no_drift(overlay: str) -> None:
-    expected = objects(manifests.run(tool("kubectl"), "kustomize", ROOT / "k8s/overlays" / overlay))
+    expected = objects(manifests.run(required_tool("kubectl"), "kustomize", ROOT / "k8s/overlays" / overlay))
     assert normalized(objects(helm(*OVERLAYS[overlay]))) == normalized(expected)
 
 
 @pytest.mark.parametrize(("overlay", "receiver"), [("hostnetwork", "ingest"), ("single", "server")])
 def test_no_drift_of_components(directory: pathlib.Path, overlay: str, receiver: str) -> None:
-    expected = objects(manifests.run(tool("kubectl"), "kustomize", manifests.with_components(directory, overlay)))
+    expected = objects(
+        manifests.run(required_tool("kubectl"), "kustomize", manifests.with_components(directory, overlay))
+    )
     assert normalized(objects(helm(*OVERLAYS[overlay], OWN_SECRETS, AGENTS.format(receiver)))) == normalized(expected)
 
 
@@ -341,7 +318,7 @@ def test_options_match_the_kubernetes_schema(directory: pathlib.Path) -> None:
         and f"ServiceAccount/{subject['name']}" in rendered
     )
     (directory / "all.yaml").write_text(yaml.dump_all(rendered.values()))
-    done = manifests.run(tool("kubernetes-validate"), "--strict", "--quiet", directory / "all.yaml")
+    done = manifests.run(required_tool("kubernetes-validate"), "--strict", "--quiet", directory / "all.yaml")
     assert done.returncode == 0, done.stdout + done.stderr
 
 
@@ -378,7 +355,7 @@ def test_chart_is_self_contained(directory: pathlib.Path) -> None:
         original = f"deploy/prometheus/{name}"
         assert (chart / "files" / name).read_text() == (ROOT / original).read_text(), f"cp {original} k8s/chart/files"
         incomplete = shutil.copytree(chart, directory / option, ignore=shutil.ignore_patterns(name))
-        done = manifests.run(tool("helm"), "template", incomplete, f"--set={option}.enabled=true")
+        done = manifests.run(required_tool("helm"), "template", incomplete, f"--set={option}.enabled=true")
         assert f"{name} is missing" in done.stderr
 
 

@@ -41,8 +41,8 @@ from weirtest import (
 )
 from weirtest.hosts import Host, bridged_hosts
 
-from deployment.test_package import Machine
-from deployment.test_persistence import unit
+from deployment.dpkg_root import Machine
+from deployment.support import unit
 
 HTTP_PORT, SFLOW_PORT, CLUSTER_PORT = 8008, 6343, 7343
 PROBES = {"/version", "/status"}

@@ -2,36 +2,16 @@
 no schema covers (selectors, ports, security, service links); and each container's arguments with the real program."""
 
 import re
-import shutil
 
 from security.accounts import add_token, certificate
 from weirtest import *
+from weirtest.prerequisites import tool
 
-FOLDER = ROOT / "k8s"
+from deployment.manifests import FOLDER, pods, read, run, with_components
+
 OLDEST = (1, 25)
 # Settings that the pod security standard "restricted" requires for the pods of ordinary roles.
 RESTRICTED = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
-
-
-def tool(name):
-    """A program on the path, or the one that Tests/run.sh has unpacked into the cache."""
-    unpacked = CACHE / name / "bin" / name
-    return shutil.which(name) or (str(unpacked) if unpacked.exists() else None)
-
-
-def run(*command, **options):
-    return subprocess.run(command, capture_output=True, text=True, timeout=120, **options)
-
-
-def read(validator, text):
-    """The objects in a YAML text, parsed with the Python environment of the validator, which has a YAML parser."""
-    python = pathlib.Path(validator).resolve().parent / "python3"
-    interpreter = str(python) if python.exists() else sys.executable
-    done = run(interpreter, "-c", "import json, sys, yaml; print(json.dumps([o for o in yaml.safe_load_all(sys.stdin) if o]))",
-               input=text)
-    if done.returncode != 0:
-        raise RuntimeError(done.stderr)
-    return json.loads(done.stdout)
 
 
 def versions(validator):
@@ -50,11 +30,6 @@ def schemas(validator: str, folder: pathlib.Path, outputs: dict[str, str]) -> No
     for version in known:
         done = run(validator, "--strict", "--quiet", "-k", version, str(path))
         check(f"Kubernetes {version}: all {len(documents)} objects pass", done.returncode == 0, (done.stdout + done.stderr)[-600:])
-
-
-def pods(objects):
-    """The pod templates, each with the object that contains it."""
-    return [(o, o["spec"]["template"]) for o in objects if o["kind"] in ("Deployment", "StatefulSet", "DaemonSet")]
 
 
 def matches(selector, labels):
@@ -119,16 +94,6 @@ def secrets(directory):
     (directory / "cluster/secret").write_text("0123456789abcdef")
     for file, name in zip(certificate(directory, "weir"), ["tls.crt", "tls.key"]):
         file.rename(directory / "tls" / name)
-
-
-def with_components(directory: pathlib.Path, overlay: str) -> pathlib.Path:
-    """Writes an overlay that adds the components for one's own users, certificate and agents."""
-    folder = directory / overlay
-    folder.mkdir()
-    k8s = os.path.relpath(FOLDER, folder)
-    components = [f"{k8s}/components/{name}" for name in ("users-file", "certificate", "agent-list")]
-    (folder / "kustomization.yaml").write_text(json.dumps({"resources": [f"{k8s}/overlays/{overlay}"], "components": components}))
-    return folder
 
 
 def role_of(template: dict) -> str | None:

@@ -5,7 +5,7 @@ import shutil
 
 from weirtest.clusters import *
 
-NOBODY = 65534
+from deployment.support import NOBODY
 
 
 def unreadable_definitions(directory, unprivileged):

@@ -19,6 +19,7 @@ from protection.support import BGP, SERVER, ongoing, policy
 from weirtest import counters_sample, datagram, send_udp, serving, wait_until
 from weirtest.clusters import Coordinator, Etcd, clustered
 from weirtest.floods import Flood, border
+from weirtest.monitoring import PROMTOOL
 from weirtest.switches import interface
 from weirtest.tables import Peer
 from weirtest.traffic import packet_sample
@@ -26,7 +27,6 @@ from weirtest.wrong_clock import WrongClock
 from workloads.test_kubernetes import watching
 
 from .recording import RULES, Recording
-from .test_monitoring import PROMTOOL
 
 SCENARIOS = {}
 

@@ -7,7 +7,7 @@ import pytest
 from weirtest import *
 from weirtest.prerequisites import require_namespaces
 
-from deployment.test_ordinary_user import NOBODY
+from deployment.support import NOBODY
 
 SERVE = ["serve", "--http-port", "0", "--sflow-port", "0"]
 WORKER = ["worker", "--coordinator", "127.0.0.1:1"]

@@ -11,12 +11,12 @@ import urllib.parse
 from typing import ClassVar
 
 import pytest
-from deployment.test_kubernetes import tool
 from weirtest import capture, check, datagram, equal, running, serving, wait_equal, wait_until
 from weirtest.buckets import ACCESS_KEY, SECRET_KEY, seaweedfs
 from weirtest.clusters import clustered
 from weirtest.diagnostics import doctor
 from weirtest.links import Link
+from weirtest.prerequisites import tool
 
 from history.test_cluster import COUNTS, sending, wait_settled
 from history.test_directory import send, storage_is_up

@@ -13,9 +13,10 @@ import time
 import urllib.parse
 
 import pytest
-from deployment.test_chart import helm, objects, tool
+from deployment.chart import helm, objects
 from weirtest import check, equal, running, serving, wait_equal, wait_until
 from weirtest.buckets import ACCESS_KEY, SECRET_KEY, seaweedfs
+from weirtest.prerequisites import required_tool
 
 from history.test_directory import send, storage_is_up
 from history.test_flows import totals
@@ -203,7 +204,7 @@ def test_temporary_credentials(mock, directory, monkeypatch, source):
 
 def test_locked_bucket_with_plus_signs(key_file, directory):
     """SeaweedFS verifies the signatures and checksums."""
-    with seaweedfs(tool("weed"), directory / "seaweedfs", object_lock=True) as bucket:
+    with seaweedfs(required_tool("weed"), directory / "seaweedfs", object_lock=True) as bucket:
         # SeaweedFS may stall uploads until it adds further volumes, 15 seconds after its start.
         log = directory / "seaweedfs/log"
         wait_until("SeaweedFS has more volumes", lambda: b"Registered Volume 2 " in log.read_bytes(), 60)

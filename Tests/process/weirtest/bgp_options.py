@@ -11,3 +11,4 @@ SERVER = [
     "--sflow-port",
     "0",
 ]
+BGP = ["--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0"]

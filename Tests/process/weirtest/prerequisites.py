@@ -5,6 +5,8 @@ import subprocess
 
 import pytest
 
+from weirtest import CACHE
+
 
 def require_namespaces():
     if not (
@@ -12,3 +14,13 @@ def require_namespaces():
         and subprocess.run(["unshare", "-nm", "true"], capture_output=True, check=False).returncode == 0
     ):
         pytest.skip("needs iproute2 and the permission to create namespaces")
+
+
+def tool(name):
+    """A program on the path, or the one that Tests/run.sh has unpacked into the cache."""
+    unpacked = CACHE / name / "bin" / name
+    return shutil.which(name) or (str(unpacked) if unpacked.exists() else None)
+
+
+def required_tool(name: str) -> str:
+    return tool(name) or pytest.skip(f"{name} is not installed")
