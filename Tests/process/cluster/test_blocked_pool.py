@@ -1,25 +1,21 @@
 """The election, heartbeats and BGP keepalives continue while queries occupy every thread of the cooperative pool."""
 
 import contextlib
-import json
 import os
 import pathlib
 import re
 import shutil
-import socket
-import struct
 import subprocess
 
 import pytest
 from weirtest import equal, wait_until, weir
+from weirtest.bgp_options import BGP
 from weirtest.clusters import Etcd, clustered, request
+from weirtest.etcd_access import enable_users
 from weirtest.kubernetes import fake_kubernetes
-from weirtest.tables import message
 
-from cluster.test_secured_etcd import enable_users
+from cluster.bgp_session import add_neighbor, exchange_keepalives
 
-BGP = ["--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0", "--http-hostname", "127.0.0.1"]
-OPEN, NOTIFICATION, KEEPALIVE = 1, 3, 4
 # Longer than a leader trusts its lease, and than the silence after which a member has failed.
 BLOCKED_SECONDS = 5
 CHANGES = re.compile("Elected leader|Following the|store unavailable|Shard map|disconnected|stopped replicating")
@@ -57,26 +53,6 @@ def is_blocked(node):
     except TimeoutError:
         return True
     return False
-
-
-def add_neighbor(leader):
-    neighbor = json.dumps({"address": "127.0.0.1", "as": 65001, "localAs": 65000, "id": "192.0.2.2"})
-    response = leader.ask("/bgp/neighbor/edge/json", "PUT", body=neighbor)
-    assert response.status == 204, response.text
-
-
-def exchange_keepalives(node, count, hold_time=3):
-    """There are three keepalives per hold time."""
-    with socket.create_connection(("127.0.0.1", int(node.ready["bgp"])), timeout=10) as session:
-        session.sendall(message(OPEN, struct.pack(">BHH4sB", 4, 65001, hold_time, socket.inet_aton("192.0.2.1"), 0)))
-        stream = session.makefile("rb")
-        received = []
-        while received.count(KEEPALIVE) <= count:
-            length, kind = struct.unpack(">16xHB", stream.read(19))
-            body = stream.read(length - 19)
-            assert kind != NOTIFICATION, body
-            received.append(kind)
-            session.sendall(message(KEEPALIVE, b""))
 
 
 def changes(cluster):

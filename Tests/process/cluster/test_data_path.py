@@ -3,10 +3,10 @@ it is not."""
 
 from weirtest.clusters import *
 from weirtest.partitions import ETCD, partitionable
-from weirtest.traffic import Traffic
+from weirtest.traffic import THRESHOLD, Traffic
 
-from cluster.test_event_losses import AGENTS, THRESHOLD, events
-from cluster.test_faults import member
+from cluster.support import member
+from cluster.threshold_events import AGENTS, events
 
 MARK = "weir-missing-ingest"
 OPTIONS = ["--shards", 16]

@@ -7,7 +7,7 @@ from weirtest.clusters import *
 from weirtest.links import Link
 from weirtest.traffic import SPEED, THRESHOLD
 
-AGENTS = 20
+from cluster.threshold_events import AGENTS, events
 
 
 def start_ingest(cluster):
@@ -36,10 +36,6 @@ def exceed_threshold(port, network):
             for agent in range(AGENTS)
         ],
     )
-
-
-def events(node, after=-1):
-    return node.json(f"/events/json?maxEvents=1000&timeout=0&eventID={after}")
 
 
 def logged(node, text):

@@ -11,99 +11,16 @@ from weirtest import streams
 from weirtest.clusters import *
 from weirtest.traffic import *
 
+from cluster.live_load import AGENTS, OPTIONS, check_books, check_no_gap, each_size, ports, put_and_query, under_load
+from cluster.support import member
+
 pytestmark = pytest.mark.timeout(170)
 
-AGENTS = 200
 COMPLETE = {"Weir-Require": "complete"}
-OPTIONS = ["--events-max", "100000"]
-
-
-def each_size(datagrams_per_second):
-    """Runs a test with few shards, which move sooner and make queries cheaper, and with --exhaustive with the default number and
-    this rate. Datagrams are in transit at every fault in both cases."""
-    full = pytest.param(1024, datagrams_per_second, marks=pytest.mark.exhaustive)
-    return pytest.mark.parametrize(("shards", "rate"), [(128, 4_000), full])
-
-
-@contextlib.contextmanager
-def under_load(cluster, datagrams_per_second):
-    """Sends traffic to the cluster's first ingest node, and starts the clients, after all ports are visible."""
-    ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")
-    front = cluster.front
-    equal("a threshold is set", front.ask("/threshold/busy/json", "PUT", body=json.dumps(THRESHOLD)).status, 204)
-    load = Load(Traffic(int(ingest.ready["sflow"]), AGENTS, datagrams_per_second), Poller(front), Asker(front), front.status()["shards"])
-    load.traffic.start()
-    load.poller.start()
-    try:
-        wait_until("all ports are seen", lambda: ports(front) == AGENTS, 20)
-        load.asker.start()
-        yield load
-    finally:
-        load.stop()
-
-
-class Load:
-    def __init__(self, traffic, poller, asker, shards=1024):
-        self.traffic, self.poller, self.asker, self.shards = traffic, poller, asker, shards
-
-    def stop(self):
-        self.traffic.stop()
-        for client in (self.asker, self.poller):
-            if client.is_alive():
-                client.stop()
-
-    def wait_rounds(self, count):
-        goal = self.traffic.rounds + count
-        wait_until(f"{count} more rounds of traffic", lambda: self.traffic.rounds >= goal, 10 + 5 * count)
-
-    def check_events(self, what):
-        """Checks that every crossing was reported exactly once."""
-        expected = AGENTS * self.traffic.events_per_agent
-        try:
-            wait_until("all events have come", lambda: len(self.poller.events) >= expected, 15)
-        except Late:
-            pass
-        by_agent = collections.Counter(event["agent"] for event in self.poller.events)
-        odd = {agent: count for agent, count in by_agent.items() if count != self.traffic.events_per_agent}
-        check(f"{what}: each of {expected} events came once", len(self.poller.events) == expected and not odd,
-              lambda: f"{len(self.poller.events)} came; {self.traffic.events_per_agent} expected of each, not so: {odd}")
-        numbers = [event["eventID"] for event in self.poller.events]
-        equal(f"{what}: they are numbered without a gap", numbers, list(range(len(numbers))))
-
-
-def ports(server):
-    answer = server.ask(Asker.PATH)
-    return answer.json[0].get("metricN", 0) if answer.status == 200 else None
-
-
-def check_no_gap(what, load, begin):
-    answers = wait_until(f"{what}: a query has completed", lambda: load.asker.since(begin))
-    bad = [answer for answer in answers if answer[2:] != (200, f"{load.shards}/{load.shards}", AGENTS)]
-    check(f"{what}: all of {len(answers)} answers are whole", answers and not bad, lambda: f"{len(bad)} are not: {bad[:3]}")
-    figure("slowest answer, s", f"{load.asker.slowest:.2f}")
-
-
-def check_books(what, front, sent):
-    """Checks that an ingest node and the owners of the agents have received everything that was sent."""
-    def received():
-        return sum(agent["sFlowDatagramsReceived"] for agent in front.json("/agents/json").values())
-
-    try:
-        wait_until("all datagrams are counted", lambda: received() >= sent, 15)
-    except Late:
-        pass
-    equal(f"{what}: all datagrams sent are in the agents' books", received(), sent)
-    agents = front.json("/agents/json").values()
-    equal(f"{what}: none was lost", sum(agent["sFlowDatagramsLost"] for agent in agents), 0)
-    equal(f"{what}: none came twice", sum(agent["sFlowDatagramsDuplicates"] for agent in agents), 0)
 
 
 def ingest_load(front, name):
     return next(member["load"] for member in front.status()["members"] if member["name"] == name)
-
-
-def member(front, name):
-    return next((member for member in front.status()["members"] if member["name"] == name), None)
 
 
 # --- Two copies of each shard ------------------------------------------------------------------------------------------
@@ -395,17 +312,6 @@ def leader_killed(kind, store=None, etcd=None, limit_seconds=5.0):
             if asker.is_alive():
                 asker.stop()
         check_books(what, follower, traffic.sent)
-
-
-def put_and_query(what, server, cluster):
-    """Status 204 means that all workers have the definition: a query right afterwards finds it at each of them."""
-    name = "f" + "".join(c for c in what if c.isalnum())
-    definition = json.dumps({"keys": "ipsource", "value": "bytes"})
-    answer = server.ask(f"/flow/{name}/json", "PUT", body=definition, timeout=30)
-    equal(f"{what}: a definition is taken", (answer.status, answer.text), (204, ""))
-    status = server.status()
-    versions = [member["definitionsVersion"] for member in status["members"] if member["role"] == "worker"]
-    equal(f"{what}: and then in force at all workers", versions, [status["definitionsVersion"]] * len(cluster.workers))
 
 
 def store_killed(cluster, leader, etcd, asker):

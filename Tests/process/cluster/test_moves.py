@@ -4,10 +4,10 @@ complete, and every event is reported exactly once. Finally, an overloaded worke
 
 import pytest
 from weirtest.clusters import *
+from weirtest.fabric_responses import DEFINITIONS, compare, everything
 from weirtest.traffic import *
 
-from cluster.test_faults import OPTIONS, check_books, check_no_gap, each_size, under_load
-from cluster.test_same import DEFINITIONS, compare, everything
+from cluster.live_load import OPTIONS, check_books, check_no_gap, each_size, under_load
 
 pytestmark = pytest.mark.timeout(300)
 

@@ -8,7 +8,8 @@ from weirtest.clusters import *
 from weirtest.links import Link
 from weirtest.traffic import *
 
-from cluster.test_faults import AGENTS, OPTIONS, check_books, check_no_gap, member, put_and_query, under_load
+from cluster.live_load import AGENTS, OPTIONS, check_books, check_no_gap, put_and_query, under_load
+from cluster.support import member
 
 pytestmark = pytest.mark.timeout(280)
 

@@ -9,8 +9,9 @@ import pytest
 from alerts.support import Switch, hooks, pages, threshold
 from weirtest import check, equal, wait_equal, wait_until
 from weirtest.clusters import Etcd, clustered
+from weirtest.etcd_access import encoded, needs_etcd
 
-from .test_store import RULE, TOKEN, define, encoded, leader, needs_etcd, put
+from cluster.support import RULE, TOKEN, define, leader, put
 
 QUOTA = 8 << 20
 RESERVE = QUOTA // 5

@@ -6,7 +6,8 @@ from weirtest.clusters import *
 from weirtest.links import Link
 from weirtest.traffic import *
 
-from cluster.test_faults import check_books, member
+from cluster.live_load import check_books
+from cluster.support import member
 
 AGENTS = 100
 SHARDS = 32

@@ -1,11 +1,11 @@
 """Coordinators with a real etcd that requires client certificates or users."""
 
-import base64
 import shutil
 import ssl
 
 import pytest
 from weirtest.clusters import *
+from weirtest.etcd_access import enable_users
 
 pytestmark = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
 
@@ -53,20 +53,6 @@ def mutual_tls_etcd(directory):
     return Etcd(
         directory, "--cert-file", cert, "--key-file", key, "--trusted-ca-file", ca, "--client-cert-auth", tls=context
     ), ca
-
-
-def enable_users(etcd, password):
-    prefix = {
-        "permType": "READWRITE",
-        "key": base64.b64encode(b"/weir/").decode(),
-        "range_end": base64.b64encode(b"/weir0").decode(),
-    }
-    for name in "root", "weir":
-        etcd.call("/v3/auth/user/add", {"name": name, "password": password})
-        etcd.call("/v3/auth/role/add", {"name": name})
-        etcd.call("/v3/auth/user/grant", {"user": name, "role": name})
-    etcd.call("/v3/auth/role/grant", {"name": "weir", "perm": prefix})
-    assert "header" in etcd.call("/v3/auth/enable", {})
 
 
 def as_root(etcd, password, path, body):

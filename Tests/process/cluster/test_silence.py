@@ -7,6 +7,8 @@ import pytest
 from weirtest.clusters import *
 from weirtest.traffic import *
 
+from cluster.live_load import ports
+
 pytestmark = pytest.mark.timeout(170)
 
 AGENTS = 100
@@ -25,11 +27,6 @@ def fed(**options):
             yield cluster
         finally:
             traffic.stop()
-
-
-def ports(server):
-    answer = server.ask(Asker.PATH)
-    return answer.json[0].get("metricN", 0) if answer.status == 200 else None
 
 
 def kill_two(cluster):

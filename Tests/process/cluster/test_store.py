@@ -3,15 +3,14 @@
 import base64
 import random
 import re
-import shutil
 
 import pytest
 from weirtest.clusters import *
+from weirtest.etcd_access import encoded, needs_etcd
 
-needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
-RULE = {"match": {"destination": "192.0.2.1/32"}, "then": {"traffic-rate": "0"}}
+from cluster.support import RULE, TOKEN, define, leader, put
+
 QUOTA = 6 << 20
-TOKEN = "0123456789abcdef0123456789abcdef"
 
 
 def incompressible(kilobytes, seed):
@@ -27,33 +26,13 @@ def bgp(directory):
     return ["--bgp-start", "--bgp-port", "0", "--admin-token-file", directory / "token"]
 
 
-def put(node, path, body):
-    headers = {"Authorization": f"Bearer {TOKEN}"} if path.startswith("bgp/") else {}
-    return node.ask(f"/{path}/json", "PUT", headers, json.dumps(body))
-
-
-def define(node, path, body):
-    """Repeats the request during an election."""
-    wait_equal(f"{path} is stored", lambda: put(node, path, body).status, 204, 30)
-
-
 def has(node, path, body):
     wait_until(f"{node.name} has {path}", lambda: node.json(f"/{path}/json") == body, 30)
-
-
-def leader(cluster):
-    return wait_until(
-        "a coordinator leads", lambda: next((n for n in cluster.coordinators if n.is_running and n.leads), None), 30
-    )
 
 
 def metric(node, name):
     found = re.search(rf"^sflow_cluster_{name} (\S+)$", node.get("/prometheus/cluster/txt").text, re.M)
     return float(found[1]) if found else None
-
-
-def encoded(text):
-    return base64.b64encode(text.encode()).decode()
 
 
 def stored_values(cluster, etcd=None):

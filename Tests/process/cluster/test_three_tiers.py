@@ -8,9 +8,10 @@ import threading
 
 import pytest
 from weirtest import *
+from weirtest.bgp_options import BGP
 from weirtest.browser import CHROMIUM, MISSING, browsing
 
-from cluster.test_blocked_pool import BGP, add_neighbor, exchange_keepalives
+from cluster.bgp_session import add_neighbor, exchange_keepalives
 
 LOAD_SECONDS = 120
 

@@ -7,7 +7,7 @@ import shutil
 import pytest
 from alerts.support import Switch, hooks, incidents, pages, put, wait_page
 from weirtest import check, equal, wait_equal, wait_until
-from weirtest.clusters import Etcd, clustered
+from weirtest.clusters import Etcd, add_foreign_worker, clustered
 from weirtest.console import Console
 from weirtest.diagnostics import doctor, told
 from weirtest.ports import free_port
@@ -32,15 +32,6 @@ def add_coordinator(cluster, name):
     node = cluster.add_coordinator(name)
     wait_until(f"{name} is up", lambda: states(cluster.front).get(name) == "up")
     return node
-
-
-def add_foreign_worker(cluster, volume):
-    """Returns the cluster ID of its volume."""
-    foreign_id = wait_until("the cluster has an ID", lambda: cluster.front.status().get("clusterId"))[::-1]
-    volume.mkdir()
-    (volume / "cluster-id").write_text(foreign_id + "\n")
-    cluster.add_worker("foreign", "--history-dir", volume)
-    return foreign_id
 
 
 def wait_leaderless(coordinator, reason):

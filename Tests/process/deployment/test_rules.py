@@ -13,11 +13,10 @@ import time
 import pytest
 import yaml
 from alerts.support import QUIET, SECRET, Switch, hooks, put, threshold
-from cluster.test_store import encoded
-from cluster.test_visibility import add_foreign_worker
 from protection.support import BGP, SERVER, ongoing, policy
 from weirtest import counters_sample, datagram, send_udp, serving, wait_until
-from weirtest.clusters import Coordinator, Etcd, clustered
+from weirtest.clusters import Coordinator, Etcd, add_foreign_worker, clustered
+from weirtest.etcd_access import encoded
 from weirtest.floods import Flood, border
 from weirtest.monitoring import PROMTOOL
 from weirtest.switches import interface

@@ -8,9 +8,9 @@ import struct
 from collections.abc import Callable, Iterator
 
 import pytest
-from cluster.test_same import events
 from weirtest.captures import replay
 from weirtest.clusters import *
+from weirtest.fabric_responses import events
 from weirtest.inputs import input_file
 from weirtest.traffic import packet_sample
 

@@ -5,7 +5,6 @@ import socket
 import subprocess
 
 import pytest
-from cluster.test_tls import Authority, options
 from weirtest import (
     check,
     counters_sample,
@@ -18,6 +17,7 @@ from weirtest import (
     streams,
     wait_until,
 )
+from weirtest.cluster_tls import Authority, options
 from weirtest.clusters import clustered
 from weirtest.hosts import Host
 

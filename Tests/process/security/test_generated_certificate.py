@@ -5,8 +5,8 @@ import socket
 import ssl
 import subprocess
 
-from cluster.test_tls import Authority, install, options
 from weirtest import check, equal, serving, wait_equal, wait_until
+from weirtest.cluster_tls import Authority, install, options
 from weirtest.clusters import clustered
 from weirtest.diagnostics import doctor
 

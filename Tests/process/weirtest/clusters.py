@@ -225,3 +225,12 @@ def clustered(**options):
         yield cluster
     finally:
         cluster.close()
+
+
+def add_foreign_worker(cluster, volume):
+    """Returns the cluster ID of its volume."""
+    foreign_id = wait_until("the cluster has an ID", lambda: cluster.front.status().get("clusterId"))[::-1]
+    volume.mkdir()
+    (volume / "cluster-id").write_text(foreign_id + "\n")
+    cluster.add_worker("foreign", "--history-dir", volume)
+    return foreign_id
