@@ -3,8 +3,8 @@
 import time
 
 import pytest
-from fabric.test_gpu_jobs import fabric, jobs_of
 from weirtest import check, equal, wait_until
+from weirtest.gpu_jobs import fabric, jobs_of
 from weirtest.monitoring import PROMETHEUS, configuration, prometheus, value
 
 from .panels import PANELS, Near

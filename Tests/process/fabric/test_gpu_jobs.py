@@ -1,41 +1,15 @@
 """Jobs and their faults in the simulated GPU fabric, compared with the truth that the simulator prints."""
 
-import contextlib
 import json
-import pathlib
 import re
 import struct
-import subprocess
 
 import pytest
-from weirtest import check, counters_sample, equal, opaque, serving, wait_equal, weir
+from weirtest import check, counters_sample, equal, opaque, serving, wait_equal
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.gpu_jobs import fabric, jobs_of, near, simulate
 from weirtest.switches import interface, problems, replayed
-
-SMALL = ["--gpu-rails", 2, "--rate", 800_000, "--polling", 10]
-
-
-def simulate(directory, *options):
-    path = pathlib.Path(directory, "gpu.pcap")
-    command = [weir(), "simulate", "--gpu", "--write", path, "--duration", 200, *SMALL, *options]
-    lines = [line.split() for line in subprocess.check_output(list(map(str, command)), text=True).splitlines()]
-    return path, *(
-        [dict(word.split("=") for word in line[1:]) for line in lines if line[0] == kind] for kind in ("job", "fault")
-    )
-
-
-@contextlib.contextmanager
-def fabric(directory, *options, settings=()):
-    path, jobs, faults = simulate(directory, *options)
-    with replayed(path, *settings) as server:
-        yield server, jobs, faults
-
-
-def jobs_of(server, truth, query=""):
-    return [
-        job for job in server.json("/jobs/json" + query)["jobs"] if set(job["hosts"]) == set(truth["hosts"].split(","))
-    ]
 
 
 def warnings(server):
@@ -43,10 +17,6 @@ def warnings(server):
     return [
         incident for incident in server.json("/incidents/json?from=0")["incidents"] if incident["severity"] != "info"
     ]
-
-
-def near(what, seen, expected, share):
-    check(what, seen == (None if expected == "none" else pytest.approx(float(expected), rel=share)), (seen, expected))
 
 
 @pytest.mark.parametrize("timestamps", ["--gpu-timestamps", "--no-gpu-timestamps"])

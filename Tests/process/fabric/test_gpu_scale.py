@@ -9,10 +9,9 @@ import pytest
 from weirtest import check, equal, running, wait_equal, wait_until
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.gpu_jobs import fabric, jobs_of, near, simulate
 from weirtest.rdma import Hop, Traffic, routed
 from weirtest.switches import problems, replayed
-
-from .test_gpu_jobs import fabric, jobs_of, near, simulate
 
 RING = [0, 32, 64, 96]
 STORAGE = 2000

@@ -1,7 +1,6 @@
 """Label rules, the selector on each family of routes, and labels in keys, alerts and clusters."""
 
 import csv
-import json
 import re
 import struct
 import subprocess
@@ -11,6 +10,7 @@ from alerts.support import notifying
 from weirtest import CAPTURE_START, check, equal, framed, serving, wait_equal, weir
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.defining import define, put
 from weirtest.switches import Network, frame, replayed
 
 RULES = {
@@ -42,17 +42,6 @@ def two_sites(directory):
             net.receive(CHAIN[number], port, header, output, times=times)
             sender = 10 * number + output
     return net.write(directory / "sites.pcap")
-
-
-def define(directory, **definitions):
-    (file := directory / "define.json").write_text(json.dumps(definitions))
-    return ["--define", file]
-
-
-def put(server, path, body):
-    response = server.ask(path, "PUT", body=json.dumps(body))
-    equal(f"PUT {path}", (response.status, response.text), (204, ""))
-    return " ".join(response.headers.get_all("warning") or [])
 
 
 def packets(server, query, mode="dedup"):

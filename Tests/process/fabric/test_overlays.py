@@ -2,35 +2,15 @@
 
 import json
 import shutil
-import socket
 import struct
 
 import pytest
 from alerts.support import hooks, put
 from weirtest import CAPTURE_START, check, equal, serving, wait_equal, wait_until
 from weirtest.faults import simulate_faults
+from weirtest.overlay_packets import FIRST_VTEP, SECOND_VTEP, VNI, ip, udp, vxlan
 from weirtest.release_catalog import release_of
 from weirtest.switches import Network, cables, mac, replayed
-
-VNI = 5000
-FIRST_VTEP, SECOND_VTEP = "10.255.0.1", "10.255.0.2"
-
-
-def ip(source, destination, protocol, ttl):
-    """With its EtherType."""
-    if ":" in source:
-        addresses = b"".join(socket.inet_pton(socket.AF_INET6, text) for text in (source, destination))
-        return struct.pack(">HIHBB", 0x86DD, 6 << 28, 800, protocol, ttl) + addresses
-    addresses = socket.inet_aton(source) + socket.inet_aton(destination)
-    return struct.pack(">HHHIBBH", 0x0800, 0x4500, 800, 0, ttl, protocol, 0) + addresses
-
-
-def udp(source, destination, ttl=64, port=53000):
-    return ip(source, destination, 17, ttl) + struct.pack(">4H", 40000, port, 700, 0)
-
-
-def vxlan(packet, ttl=64, ends=(FIRST_VTEP, SECOND_VTEP)):
-    return udp(*ends, ttl, 4789) + struct.pack(">II", 0x08000000, VNI << 8) + mac(901) + mac(902) + packet
 
 
 def hops(path):

@@ -4,9 +4,9 @@ import itertools
 import json
 
 import pytest
-from fabric.test_overlays import udp, vxlan
 from weirtest import check, equal, wait_equal
 from weirtest.laws.servers import cluster_trial, server_trial
+from weirtest.overlay_packets import udp, vxlan
 from weirtest.switches import Network, frame, mac, replayed
 
 TIMES = range(1, 101)

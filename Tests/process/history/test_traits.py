@@ -4,9 +4,9 @@ import itertools
 import struct
 
 import pytest
-from fabric.test_overlays import ip, udp, vxlan
 from weirtest import check, equal, serving, wait_equal, wait_until
 from weirtest.captures import replay
+from weirtest.overlay_packets import ip, udp, vxlan
 from weirtest.switches import Network, cables, mac, replayed
 
 HOUR = 3600

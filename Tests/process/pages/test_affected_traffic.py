@@ -1,9 +1,9 @@
 """The pages of a path and of an incident count the traffic that they are about, and count it once."""
 
 import pytest
-from fabric.test_unknown_links import PATH, bridges
 from weirtest import equal
 from weirtest.console import Console
+from weirtest.scenarios.unknown_links import PATH, bridges
 from weirtest.switches import Network, frame, replayed
 
 # One sample per second, of 1 in 1,000 frames with 1,018 bytes. Unit: bits per second.

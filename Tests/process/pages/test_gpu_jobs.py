@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from fabric.test_gpu_jobs import fabric, jobs_of
 from weirtest import check, equal, serving
 from weirtest.console import Console
+from weirtest.gpu_jobs import fabric, jobs_of
 from weirtest.scripts import LOOPBACK
 from weirtest.switches import problems
 

@@ -3,10 +3,10 @@
 import os
 import pathlib
 
-from fabric.test_assigned_names import BARE, LEAF, NAMES, two_switches
-from fabric.test_labels import define, put
 from weirtest import check, equal, serving
 from weirtest.console import Console
+from weirtest.defining import define, put
+from weirtest.scenarios.unnamed_switch import BARE, LEAF, NAMES, two_switches
 from weirtest.switches import replayed
 
 MARKUP = "<b>edge</b>"

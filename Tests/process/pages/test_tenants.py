@@ -2,9 +2,9 @@
 
 import json
 
-from fabric.test_shared_addresses import DESTINATION, PRIVATE, SOURCE, two_tenants
 from weirtest import check, equal, wait_until
 from weirtest.console import Console
+from weirtest.scenarios.shared_addresses import DESTINATION, PRIVATE, SOURCE, two_tenants
 from weirtest.switches import replayed
 
 
