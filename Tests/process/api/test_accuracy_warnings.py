@@ -3,8 +3,8 @@
 import json
 import struct
 
-from history.test_flows import START
 from weirtest import check, equal, framed, serving, wait_equal, wait_until
+from weirtest.history_samples import START
 from weirtest.switches import Network, frame, replayed
 from workloads.test_assignments import owner, put
 from workloads.test_conflicts import host_capture

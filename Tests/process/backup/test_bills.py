@@ -6,15 +6,14 @@ import shutil
 
 import pytest
 from alerts.support import put
-from history.test_closed_periods import feed, wait_for_run
-from history.test_cluster import wait_settled
-from history.test_cluster_bills import HOUR, QUERIES, differences
-from history.test_flows import replayed
 from weirtest import CAPTURE_START, capture, check, equal, serving, wait_equal, wait_until
+from weirtest.billing import HOUR, QUERIES, differences, feed, wait_for_run
 from weirtest.clusters import Etcd, clustered
 from weirtest.customers import LETTERS, MIDNIGHT, Customers
+from weirtest.history_cluster import wait_settled
 from weirtest.kubernetes import ENCRYPTION_KEY_SECRET, fake_kubernetes
 from weirtest.leaves import between
+from weirtest.switches import replayed
 
 from backup.support import LOOPBACK, at, attempt, fail, files, succeed
 

@@ -5,9 +5,9 @@ import os
 
 import pytest
 from alerts.support import put
-from history.test_cluster import wait_settled
 from weirtest import Rest, check, default_state, equal, wait_equal
 from weirtest.clusters import Cluster, Node
+from weirtest.history_cluster import wait_settled
 
 from backup.support import at, fail, files, succeed
 

@@ -3,11 +3,10 @@
 import shutil
 
 import pytest
-from history.test_directory import send
-from history.test_flows import replayed, totals
-from history.test_resources import disk  # noqa: F401
 from weirtest import capture, check, equal, serving, wait_until
 from weirtest.customers import MIDNIGHT
+from weirtest.history_samples import send, totals
+from weirtest.switches import replayed
 
 from backup.support import LOOPBACK, at, fail, files, succeed
 from backup.test_bills import HOUR, configure, expect, observe_original, traffic
@@ -22,7 +21,7 @@ def fill(volume):
             filler.write(bytes(4096))
 
 
-def test_samples_that_are_only_in_memory(directory, disk):  # noqa: F811
+def test_samples_that_are_only_in_memory(directory, disk):
     with serving(*LOOPBACK, "--data-dir", disk / "data") as server:
         send(server, 1, 100)
         wait_until("they are in a journal", lambda: server.json("/history/json")["diskBytes"])
@@ -36,7 +35,7 @@ def test_samples_that_are_only_in_memory(directory, disk):  # noqa: F811
         equal("no file is damaged", copy.json("/history/json").get("diskError"), None)
 
 
-def test_bills_that_are_only_in_memory(directory, disk):  # noqa: F811
+def test_bills_that_are_only_in_memory(directory, disk):
     network, options = traffic(), ["--data-dir", disk / "data"]
     early = [one for one in network.sent if one[0] < MIDNIGHT + HOUR + 1800]
     with replayed(capture(directory / "early.pcap", early), *options) as server:
@@ -52,7 +51,7 @@ def test_bills_that_are_only_in_memory(directory, disk):  # noqa: F811
         expect(copy, original)
 
 
-def test_a_restore_that_does_not_fit(directory, disk):  # noqa: F811
+def test_a_restore_that_does_not_fit(directory, disk):
     def backup(megabytes):
         return framed(*[("history/0/index", bytes(1 << 20))] * megabytes, histories=[""])
 

@@ -1,10 +1,10 @@
 """A backup that lacks usage needs --allow-gaps, and says what it lacks. No other does."""
 
 import pytest
-from history.test_closed_periods import feed
-from history.test_cluster import wait_settled
 from weirtest import check, equal, wait_until
+from weirtest.billing import feed
 from weirtest.clusters import clustered
+from weirtest.history_cluster import wait_settled
 
 from backup.support import at, attempt, fail, succeed
 from backup.test_bills import traffic

@@ -1,11 +1,11 @@
 """Without any option, servers and nodes store their data, each in a directory that it finds again."""
 
 import pytest
-from history.test_cluster import COUNTS, Sender, sending, wait_settled
-from history.test_flows import totals
 from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import Cluster, Coordinator, Node
+from weirtest.history_cluster import COUNTS, Sender, sending, wait_settled
+from weirtest.history_samples import totals
 
 SFLOW = ["--sflow-port", "0"]
 

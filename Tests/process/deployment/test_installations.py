@@ -20,8 +20,6 @@ import subprocess
 from collections.abc import Callable, Iterator
 
 import pytest
-from history.test_cluster import COUNTS, Sender
-from history.test_flows import totals
 from security.accounts import STRANGER
 from security.test_permissions import operations
 from weirtest import (
@@ -39,6 +37,8 @@ from weirtest import (
     wait_until,
     weir,
 )
+from weirtest.history_cluster import COUNTS, Sender
+from weirtest.history_samples import totals
 from weirtest.hosts import Host, bridged_hosts
 
 from deployment.dpkg_root import Machine

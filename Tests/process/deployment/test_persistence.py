@@ -5,10 +5,10 @@ import re
 import shutil
 
 import pytest
-from history.test_cluster import COUNTS, Sender, sending, wait_settled
-from history.test_flows import totals
 from weirtest import *
 from weirtest.clusters import Node, clustered
+from weirtest.history_cluster import COUNTS, Sender, sending, wait_settled
+from weirtest.history_samples import totals
 from weirtest.prerequisites import tool
 
 from deployment.manifests import FOLDER, pods, read, run

@@ -9,9 +9,9 @@ from weirtest import capture, check, datagram, equal, running, serving, wait_equ
 from weirtest.clusters import clustered
 from weirtest.compatibility.directory_bucket import serving_bucket
 from weirtest.diagnostics import doctor
-
-from history.test_cluster import COUNTS, sending, wait_settled
-from history.test_flows import packet, replayed, totals
+from weirtest.history_cluster import COUNTS, sending, wait_settled
+from weirtest.history_samples import packet, totals
+from weirtest.switches import replayed
 
 
 @pytest.fixture

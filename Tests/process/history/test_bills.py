@@ -9,10 +9,10 @@ import pytest
 from api.definitions_command import apply, run
 from weirtest import capture, check, equal, wait_equal
 from weirtest.customers import LETTERS, MIDNIGHT, Customers, Port
+from weirtest.history_samples import totals
 from weirtest.inputs import input_file
 from weirtest.leaves import REMOTE, Leaves, between
-
-from history.test_flows import replayed, totals
+from weirtest.switches import replayed
 
 MONTH = "from=1700010000000&to=1700024400000"
 MIDDLE = 1700017200000

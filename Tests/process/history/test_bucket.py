@@ -7,41 +7,24 @@ import os
 import signal
 import threading
 import time
-import urllib.parse
 from typing import ClassVar
 
 import pytest
 from weirtest import capture, check, datagram, equal, running, serving, wait_equal, wait_until
-from weirtest.buckets import ACCESS_KEY, SECRET_KEY, seaweedfs
+from weirtest.buckets import ACCESS_KEY, SECRET_KEY
 from weirtest.clusters import clustered
 from weirtest.diagnostics import doctor
+from weirtest.history_cluster import COUNTS, sending, wait_settled
+from weirtest.history_samples import START, incompressible, packet, polls, send, totals
 from weirtest.links import Link
-from weirtest.prerequisites import tool
+from weirtest.switches import replayed
 
-from history.test_cluster import COUNTS, sending, wait_settled
-from history.test_directory import send, storage_is_up
-from history.test_flows import START, incompressible, packet, replayed, totals
-from history.test_ports import polls
-
-PREFIX = urllib.parse.quote("site 1/a+b&c=d:é'~")
-
-
-@pytest.fixture
-def bucket(directory):
-    with seaweedfs(tool("weed") or pytest.skip("SeaweedFS is not installed"), directory / "seaweedfs") as bucket:
-        yield bucket
-
-
-@pytest.fixture(autouse=True)
-def credentials(monkeypatch):
-    monkeypatch.setenv("AWS_ACCESS_KEY_ID", ACCESS_KEY)
-    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", SECRET_KEY)
-    monkeypatch.delenv("AWS_SESSION_TOKEN", raising=False)
-
-
-def options(port, directory, interval=1):
-    url = f"http://127.0.0.1:{port}/history/{PREFIX}"
-    return ["--history-bucket", url, "--history-bucket-interval", interval, "--history-dir", directory]
+from history.bucket_settings import (
+    PREFIX,
+    credentials,  # noqa: F401
+    options,
+)
+from history.support import storage_is_up
 
 
 def bucket_error(server):

@@ -16,10 +16,10 @@ import pytest
 from deployment.chart import helm, objects
 from weirtest import check, equal, running, serving, wait_equal, wait_until
 from weirtest.buckets import ACCESS_KEY, SECRET_KEY, seaweedfs
+from weirtest.history_samples import send, totals
 from weirtest.prerequisites import required_tool
 
-from history.test_directory import send, storage_is_up
-from history.test_flows import totals
+from history.support import storage_is_up
 
 ROLE = "arn:aws:iam::123456789012:role/a+b"
 

@@ -10,14 +10,18 @@ import random
 import signal
 
 import pytest
-from weirtest import CAPTURE_START, capture, equal, serving, wait_equal, wait_until
+from weirtest import capture, equal, serving, wait_equal
+from weirtest.billing import feed, wait_for_run
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.customers import LAG, LETTERS, MIDNIGHT, Customers, Port
 from weirtest.leaves import between
+from weirtest.switches import replayed
 
-from history.test_bucket import bucket, credentials, options  # noqa: F401
-from history.test_flows import replayed
+from history.bucket_settings import (
+    credentials,  # noqa: F401
+    options,
+)
 
 HOUR, DAY = 3600, 86_400
 SEED = int(os.environ.get("SEED", "1"))
@@ -134,31 +138,13 @@ def single_server(*arguments):
     ],
 )
 @pytest.mark.budget(30)
-def test_one_server_and_then_the_bucket_alone(bucket, directory, seed, period):  # noqa: F811
+def test_one_server_and_then_the_bucket_alone(bucket, directory, seed, period):
     """A single server runs its monitors throughout a replay, so its cost grows with the simulated time. In CI, only the
     cluster's periods span more than a day."""
     audit = Audit(seed, period)
     audit.run(single_server("--data-dir", directory / "data", *options(bucket.port, directory / "history")), directory)
     with serving("--sflow-port", "0", *options(bucket.port, directory / "empty")) as server:
         audit.check(server)
-
-
-def wait_for_run(server, job):
-    def status():
-        return server.json("/analyzer/json")["jobs"][job]
-
-    before = status()
-    wait_until(f"{job} runs", lambda: status()["runs"] > before["runs"] + (before["state"] == "running"), 60)
-
-
-def feed(cluster, directory, datagrams):
-    """A leader sees only the end of each replay, and needs two looks to follow a renumbering."""
-    name = f"ingest-{len(cluster.ingests)}"
-    cluster.add_ingest(name, *replay(capture(directory / f"{name}.pcap", datagrams))).wait_line("replayed ", 100)
-    for earlier in cluster.ingests[:-1]:
-        earlier.terminate(60)
-    end = 1000 * (CAPTURE_START + datagrams[-1][0])
-    wait_equal("the leader has the time", lambda: cluster.front.json("/fabric/problems/json")["time"], end, 60)
 
 
 @pytest.mark.timeout(600)

@@ -8,26 +8,12 @@ import random
 
 import pytest
 from weirtest import capture, check, equal, wait_equal
+from weirtest.billing import HOUR, QUERIES, differences, feed, wait_for_run
 from weirtest.clusters import clustered
 from weirtest.customers import LETTERS, MIDNIGHT, Customers
+from weirtest.history_cluster import wait_settled
 from weirtest.leaves import between
-
-from history.test_closed_periods import feed, wait_for_run
-from history.test_cluster import wait_settled
-from history.test_flows import replayed
-
-HOUR = 3600
-QUERIES = ["n=1000&step=5m", "n=3", "sum=true&step=5m", "groupBy=label.customer&step=5m"]
-
-
-def differences(found, expected, path=""):
-    if isinstance(found, dict) and isinstance(expected, dict):
-        pairs = {name: (found.get(name), expected.get(name)) for name in found | expected}
-    elif isinstance(found, list) and isinstance(expected, list) and len(found) == len(expected):
-        pairs = dict(enumerate(zip(found, expected)))
-    else:
-        return [] if found == expected else [f"{path}: {found} instead of {expected}"]
-    return [one for name, pair in pairs.items() for one in differences(*pair, f"{path}/{name}")]
+from weirtest.switches import replayed
 
 
 class Operations:

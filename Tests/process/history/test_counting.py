@@ -7,10 +7,12 @@ import sys
 
 import pytest
 from weirtest import check, equal, serving, wait_equal, weir
+from weirtest.defining import define
 from weirtest.inputs import input_file
+from weirtest.scenarios.sampled_paths import Traffic, packet
 from weirtest.switches import mac, replayed
 
-from .test_dedup import Traffic, defining, near, packet
+from history.support import near
 
 TOTAL = "/history/flows/ALL/json?value=frames&aggMode=dedup"
 START = 1_700_000_000
@@ -20,7 +22,7 @@ NETWORKS = pathlib.Path(__file__).parents[2] / "Tools/Networks"
 @pytest.mark.parametrize(("site", "rate"), [("evpn", 32_000), ("firewall", 48_000), ("upstreams", 64_000)])
 def test_sites(directory, site, rate):
     flows = {"protocols": {"keys": "ipprotocol", "value": "frames", "t": 60}}
-    with replayed(input_file(f"sites/{site}.pcap"), *defining(directory, flows=flows)) as server:
+    with replayed(input_file(f"sites/{site}.pcap"), *define(directory, flows=flows)) as server:
         response = server.get(f"{TOTAL}&keys=ipprotocol")
         (flow,) = response.json["flows"]
         near("the rate", flow["rate"], rate)

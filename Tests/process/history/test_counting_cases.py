@@ -6,9 +6,10 @@ import struct
 
 import pytest
 from weirtest import check, framed, opaque
+from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, mac, replayed
 
-from .test_dedup import near, packet
+from history.support import near
 
 
 class Site(Network):

@@ -24,9 +24,8 @@ from weirtest import (
 )
 from weirtest.captures import replay
 from weirtest.clusters import clustered, free_port
+from weirtest.history_cluster import wait_settled
 from weirtest.switches import frame, problems, replayed
-
-from history.test_cluster import wait_settled
 
 SECONDS, FAULT, RATE, SIZE = 600, 200, 1000, 1000
 AFTERWARDS = range(FAULT, SECONDS)

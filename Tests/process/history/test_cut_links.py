@@ -7,11 +7,10 @@ from collections.abc import Iterator, Sequence
 
 from weirtest import check, equal, wait_equal, wait_until
 from weirtest.clusters import Coordinator
+from weirtest.history_cluster import COUNTS, wait_settled
+from weirtest.history_samples import totals
 from weirtest.partitions import PartitionableCluster, partitionable
 from weirtest.traffic import Agent, Client
-
-from history.test_cluster import COUNTS, wait_settled
-from history.test_flows import totals
 
 
 class Source(Client):

@@ -1,50 +1,14 @@
 """--history-dir: restarts, crashes, the size limit, damage, and a disk that refuses writes."""
 
-import re
 import resource
-from typing import NamedTuple
 
 from weirtest import *
 from weirtest.diagnostics import doctor
+from weirtest.history_samples import START, incompressible, polls, send, steady, totals
+from weirtest.history_segments import CHECKPOINT, SAMPLES, batches
+from weirtest.switches import replayed
 
-from history.test_flows import START, incompressible, packet, replayed, steady, totals
-from history.test_ports import polls
-
-# The first bytes of a batch in a segment (SegmentFormat.swift).
-CHECKPOINT, ORIGINALS, SAMPLES, POLLS = b"WHS0", b"WHS2", b"WHS8", b"WHS4"
-
-
-class Batch(NamedTuple):
-    path: pathlib.Path
-    kind: bytes
-    end: int
-    size: int
-
-    def corrupt(self):
-        content = bytearray(self.path.read_bytes())
-        content[self.end - 10] ^= 0xFF
-        self.path.write_bytes(content)
-
-
-def batches(history):
-    for path in sorted(history.glob("*.segment")):
-        content, end = path.read_bytes(), 0
-        while end < len(content):
-            kind, frames, frames_bytes = struct.unpack_from(">4sII", content, end)
-            size = 36 + 32 * frames + frames_bytes
-            end += size
-            yield Batch(path, kind, end, size)
-
-
-def send(server, first, count):
-    before = server.analyzer()["stages"]["shards"]["accepted"]
-    send_udp(server.sflow, [datagram("10.0.0.1", n, packet(n)) for n in range(first, first + count)])
-    wait_equal("the datagrams arrive", lambda: server.analyzer()["stages"]["shards"]["accepted"], before + count)
-
-
-def storage_is_up(server):
-    text = server.get("/prometheus/analyzer/txt").text
-    return {name: value == "1" for name, value in re.findall(r'history_storage_up{storage="(disk|bucket)"} (.*)', text)}
+from history.support import storage_is_up
 
 
 def test_restart_and_crash(directory):

@@ -16,9 +16,9 @@ from security.accounts import leader_and_follower
 from weirtest import CACHE, ROOT, capture, check, equal, wait_equal, weir
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.history_samples import steady, totals
 from weirtest.leaves import between
-
-from history.test_flows import replayed, steady, totals
+from weirtest.switches import replayed
 
 PYTHON = pathlib.Path(CACHE, "analysis/bin/python")
 # With so long a text, few samples fill a page.

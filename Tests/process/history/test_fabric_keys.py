@@ -10,8 +10,8 @@ import pytest
 from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
-
-from history.test_flows import replayed, totals
+from weirtest.history_samples import totals
+from weirtest.switches import replayed
 
 RDMA = SHARED / "data" / "rdma"
 ACK_TYPES = ["ACK", "RNR_NAK", "RESERVED", "NAK"]

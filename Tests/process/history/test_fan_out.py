@@ -5,9 +5,8 @@ import random
 
 import pytest
 from weirtest import check
+from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, mac, replayed
-
-from .test_dedup import packet
 
 
 @pytest.mark.parametrize(("leaves", "hosts", "samples"), [(4, 200, 24), (8, 48, 24)])

@@ -8,52 +8,13 @@ import shutil
 
 import pytest
 from weirtest import *
-from weirtest.captures import replay, simulated
+from weirtest.captures import simulated
+from weirtest.history_samples import START, incompressible, packet, steady, totals
 from weirtest.independent_decode import samples
+from weirtest.switches import replayed
 from weirtest.traffic import packet_sample
 
-START = CAPTURE_START * 1000
 PAIRS = "keys=ipsource,ipdestination&n=1000"
-
-
-@contextlib.contextmanager
-def replayed(path, *arguments):
-    with serving(*replay(path, *arguments)) as server:
-        server.wait_line("replayed ", 60)
-        yield server
-
-
-def totals(server, query, agents="ALL"):
-    return {flow["key"]: flow["total"] for flow in server.json(f"/history/flows/{agents}/json?{query}")["flows"]}
-
-
-def packet(sequence, source=1, **options):
-    return packet_sample(sequence, struct.pack(">I", 0x0A000000 + source), b"\x0a\x63\x00\x01", **options)
-
-
-def incompressible(size):
-    """Returns a function like `packet` that adds a URL record (0:1005) of `size` random bytes, which the compact form
-    retains."""
-    noise = random.Random(1)
-
-    def sample(sequence):
-        body = packet(sequence)[8:]
-        url = framed(1005, struct.pack(">I", 1) + opaque(noise.randbytes(size)) + opaque(""))
-        return framed(1, body[:28] + struct.pack(">I", 2) + body[32:] + url)
-
-    return sample
-
-
-def steady(agent, seconds, per_second, sample=packet):
-    """Datagrams with eight samples of 1,000,000 bytes each."""
-    return [
-        (
-            n / per_second,
-            agent,
-            datagram(agent, n + 1, *(sample(8 * n + i + 1) for i in range(8)), uptime=n * 1000 // per_second),
-        )
-        for n in range(seconds * per_second)
-    ]
 
 
 def test_totals_equal_tshark(directory):

@@ -8,23 +8,17 @@ import pytest
 from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.history_samples import START, incompressible, packet, polls, send, steady, totals
+from weirtest.history_segments import ORIGINALS, POLLS, SAMPLES, batches
+from weirtest.switches import replayed
 from weirtest.traffic import Agent
 from weirtest.wrong_clock import WrongClock
 
-from history.test_directory import ORIGINALS, POLLS, SAMPLES, batches, send
-from history.test_flows import START, incompressible, packet, replayed, steady, totals
-from history.test_ports import polls
+from history.support import until
 
 SECONDS = 360
 INTERVAL = f"from={START}&to={START + 1000 * SECONDS}"
 WEB = json.dumps({"groups": {"web": {"prefixes": ["192.0.2.0/24"]}}})
-
-
-def until(directory, datagrams, seconds, since=0):
-    return capture(
-        directory / f"{seconds}.pcap",
-        sorted((one for one in datagrams if since <= one[0] <= seconds), key=lambda one: one[0]),
-    )
 
 
 @contextlib.contextmanager

@@ -7,10 +7,10 @@ import pytest
 from weirtest import *
 from weirtest.clusters import Node, clustered
 from weirtest.disks import FaultyDisk
+from weirtest.history_cluster import COUNTS, sending, wait_settled
+from weirtest.history_samples import send, totals
 
-from history.test_cluster import COUNTS, sending, wait_settled
-from history.test_directory import send, storage_is_up
-from history.test_flows import totals
+from history.support import storage_is_up
 
 
 def test_queries_read_the_replica(directory):

@@ -7,34 +7,8 @@ import shutil
 import pytest
 from weirtest import *
 from weirtest.clusters import free_port
-
-from history.test_flows import START, replayed
-
-
-def polls(seconds, ports, agent="10.0.0.1", noise=None):
-    """Port p receives p MB/s and is polled every 20 s, at its own time. Port 1 has 100 MB/s from 600 to 620 s; port 2
-    is down from 900 s on. With `noise`, the ports send at random rates, which do not compress."""
-    times = sorted(
-        (second + (port - 1) % 20, port, second // 20 + 1)
-        for second in range(0, seconds + 1, 20)
-        for port in range(1, ports + 1)
-    )
-    for number, (second, port, sequence) in enumerate(times, 1):
-        octets = 10**6 * (port * second + (99 * 20 if port == 1 and second > 600 else 0))
-        sent = 10**9 * sequence + noise.randrange(10**9) if noise else 0
-        record = generic_interface(
-            port, in_octets=octets, out_octets=sent, status=1 if port == 2 and second > 901 else 3
-        )
-        yield (
-            second,
-            agent,
-            datagram(
-                agent,
-                number,
-                counters_sample(sequence, 0, port, record, port_name(f"=swp{port}")),
-                uptime=1000 * second + 1,
-            ),
-        )
+from weirtest.history_samples import START, polls
+from weirtest.switches import replayed
 
 
 def test_series(directory):

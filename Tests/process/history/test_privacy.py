@@ -2,11 +2,11 @@
 
 import pytest
 from weirtest import *
+from weirtest.history_samples import START, packet, polls, totals
+from weirtest.history_segments import ORIGINALS, batches
+from weirtest.switches import replayed
 
-from history.test_directory import ORIGINALS, batches
-from history.test_flows import START, packet, replayed, totals
-from history.test_gaps import until
-from history.test_ports import polls
+from history.support import until
 
 AGENT = "10.0.0.1"
 

@@ -1,30 +1,15 @@
 """The history shares its disk with other programs and its memory with live data. Neither may cost data silently."""
 
 import concurrent.futures
-import ctypes
 import shutil
 
-import pytest
 from weirtest import *
 from weirtest.captures import simulated
+from weirtest.disks import DISK_BYTES
+from weirtest.history_samples import incompressible, packet, send, totals
+from weirtest.switches import replayed
 
-from history.test_directory import send, storage_is_up
-from history.test_flows import incompressible, packet, replayed, totals
-
-CLONE_NEWNS = 0x20000
-DISK_BYTES = 8 << 20
-
-
-@pytest.fixture
-def disk(directory):
-    if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
-        pytest.skip("no permission to create a mount namespace")
-    path = directory / "disk"
-    path.mkdir()
-    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
-    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "none", path], check=True)
-    yield path
-    subprocess.run(["umount", "--lazy", path], check=True)
+from history.support import storage_is_up
 
 
 def test_another_program_fills_the_disk(disk):

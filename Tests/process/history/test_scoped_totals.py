@@ -7,9 +7,8 @@ import struct
 
 import pytest
 from weirtest import check
+from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, frame, mac, replayed
-
-from .test_dedup import packet
 
 LEAVES, SPINES, HOSTS = 8, 2, 200
 

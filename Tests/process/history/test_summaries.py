@@ -8,9 +8,9 @@ import statistics
 from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
-
-from history.test_directory import SAMPLES, batches
-from history.test_flows import START, replayed, totals
+from weirtest.history_samples import START, totals
+from weirtest.history_segments import SAMPLES, batches
+from weirtest.switches import replayed
 
 HOUR, DAY = 3600, 86_400
 # In seconds of a capture.

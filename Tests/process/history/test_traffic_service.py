@@ -7,7 +7,7 @@ from weirtest import check, equal, wait_equal
 from weirtest.inputs import input_file
 from weirtest.switches import Network, frame, replayed
 
-from .test_dedup import near
+from history.support import near
 
 TOTAL = "/history/flows/ALL/json?value=frames&aggMode=dedup"
 

@@ -4,11 +4,11 @@ import csv
 
 import pytest
 from weirtest import *
+from weirtest.history_samples import START
+from weirtest.switches import replayed
 
-from history.test_flows import START, replayed
+from history.support import HOUR
 
-# Seconds from the start of a capture to a full hour.
-HOUR = -START // 1000 % 3600
 INTERVAL = f"from={START + 1000 * HOUR}&to={START + 1000 * (HOUR + 40 * 300)}"
 
 

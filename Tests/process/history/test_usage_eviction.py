@@ -4,10 +4,10 @@ import random
 
 import pytest
 from weirtest import *
+from weirtest.history_samples import START, incompressible, send, totals
+from weirtest.switches import replayed
 
-from history.test_directory import send
-from history.test_flows import START, incompressible, replayed, totals
-from history.test_usage import HOUR
+from history.support import HOUR
 
 AGENTS, PORTS, HOURS, SLOTS_PER_HOUR = 10, 100, 12, 12
 

@@ -8,10 +8,10 @@ import struct
 from urllib.parse import quote
 
 import pytest
-from history.test_dedup import packet
 from weirtest import check, equal, wait_until
 from weirtest.browser import Browser
 from weirtest.console import Console
+from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, mac, replayed
 
 from .test_sites import near, number

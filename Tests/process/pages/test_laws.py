@@ -2,11 +2,11 @@
 
 import random
 
-from history.test_dedup import packet
 from weirtest import check, equal
 from weirtest.console import Console
 from weirtest.laws import pages
 from weirtest.laws.servers import server_trial
+from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, mac
 
 SECONDS = 900

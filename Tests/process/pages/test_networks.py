@@ -7,8 +7,6 @@ import pathlib
 import struct
 
 import pytest
-from history.test_dedup import packet
-from history.test_directory import SAMPLES, batches
 from weirtest import CAPTURE_START, ROOT, Server, address, check, equal, framed, serving, wait_until
 from weirtest.bgp_options import SERVER as SERVER_WITH_BGP
 from weirtest.browser import Browser
@@ -17,6 +15,8 @@ from weirtest.clusters import clustered
 from weirtest.console import Console
 from weirtest.floods import Flood, border
 from weirtest.geo import DATABASES, install
+from weirtest.history_segments import SAMPLES, batches
+from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, mac, replayed
 from weirtest.tables import Peer, Route, packed, update
 

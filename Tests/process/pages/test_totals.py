@@ -3,9 +3,9 @@
 import re
 
 import pytest
-from history.test_dedup import untidy_networks
 from weirtest import check, equal
 from weirtest.console import Console
+from weirtest.scenarios.sampled_paths import untidy_networks
 from weirtest.switches import replayed
 
 pytestmark = pytest.mark.timeout(240)

@@ -4,9 +4,9 @@
 import concurrent.futures
 
 import pytest
-from history.test_flows import START, packet, totals
 from weirtest import *
 from weirtest.clusters import clustered
+from weirtest.history_samples import START, packet, totals
 from weirtest.switches import Network, frame, replayed
 
 from workloads.test_assignments import LOCAL, MINUTE, many, owner, post, put

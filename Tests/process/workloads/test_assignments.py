@@ -1,10 +1,10 @@
 """Workloads through the REST API: key functions as of a sample's time, hosts, persistence, limits, and a cluster with a
 failover."""
 
-from history.test_flows import START, packet, totals
 from weirtest import *
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.history_samples import START, packet, totals
 from weirtest.switches import Network, frame, replayed
 
 LOCAL = ["--sflow-port", "0", "--http-hostname", "127.0.0.1"]

@@ -3,9 +3,9 @@
 import itertools
 import re
 
-from history.test_flows import START
 from weirtest import *
 from weirtest.clusters import clustered
+from weirtest.history_samples import START
 from weirtest.switches import Network, frame, replayed
 
 from workloads.test_assignments import LOCAL, intervals, listed, many, owner, post, put

@@ -5,8 +5,8 @@ import pathlib
 import shutil
 
 import pytest
-from history.test_flows import START
 from weirtest import *
+from weirtest.history_samples import START
 from weirtest.hosts import Host, ip
 from weirtest.switches import replayed
 
