@@ -14,7 +14,7 @@ from collections.abc import Callable
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "process"))
 from alerts.support import hooks
-from applications.test_exchange import MEMBERS, SCRIPT, TOPOLOGY, trading
+from applications.exchange import MEMBERS, SCRIPT, TOPOLOGY, trading
 from weirtest import ROOT, Server, running, serving, temporary_directory, wait_until
 from weirtest.browser import CHROMIUM, MISSING, Browser, browsing
 from weirtest.console import Console

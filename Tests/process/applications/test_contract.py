@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 from weirtest import *
-from weirtest.threads import children
+from weirtest.threads import children, is_running
 
 pytestmark = pytest.mark.timeout(240)
 
@@ -156,13 +156,6 @@ def own_megabytes(server, script):
             text = pathlib.Path(f"/proc/{process}/smaps_rollup").read_text()
             return sum(int(line.split()[1]) for line in text.splitlines() if line.startswith("Private_Dirty")) / 1000
     return None
-
-
-def is_running(process):
-    try:
-        return pathlib.Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
-    except OSError:
-        return False
 
 
 def test_contract():

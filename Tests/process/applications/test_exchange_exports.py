@@ -4,7 +4,7 @@ import pytest
 from weirtest import *
 from weirtest.scripts import LOOPBACK
 
-from applications.test_exchange import MACS, PEERING, SCRIPT, SWITCHES, ethernet, ipv4
+from applications.exchange import MACS, PEERING, SCRIPT, SWITCHES, ethernet, ipv4
 
 A, B, C = MACS
 

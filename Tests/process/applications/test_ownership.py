@@ -4,6 +4,7 @@ and is removed when the script no longer sets it. Scripts can advertise tens of 
 import shutil
 
 import pytest
+from weirtest.bgp_options import BGP
 from weirtest.clusters import *
 from weirtest.tables import Peer
 from weirtest.traffic import packet_sample
@@ -11,7 +12,6 @@ from weirtest.traffic import packet_sample
 pytestmark = pytest.mark.timeout(300)
 
 ROUTER, SYSTEM = "127.0.0.2", 65000
-BGP = ["--http-hostname", "127.0.0.1", "--bgp-start", "--bgp-address", "127.0.0.1", "--bgp-port", "0"]
 TARGET = "192.0.2.7"
 # Blackholes the targets of attacks. With t = 600, one sample is an attack that lasts for the whole test.
 BLACKHOLING = f"""

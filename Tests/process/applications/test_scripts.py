@@ -3,9 +3,7 @@ enforce."""
 
 from weirtest import *
 from weirtest.scripts import SCRIPT, scripted
-
-from applications.test_contract import is_running
-from applications.test_faults import children
+from weirtest.threads import children, is_running
 
 
 def state(server):

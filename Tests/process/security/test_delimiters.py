@@ -5,8 +5,8 @@ import os
 import socket
 import subprocess
 
-from applications.test_install import archive
 from weirtest import check, equal, serving, weir
+from weirtest.app_archives import archive
 
 from security.accounts import add_token, bearer, command, install
 

@@ -1,4 +1,4 @@
-"""The threads and children of a process, from /proc."""
+"""The state, threads and children of a process, from /proc."""
 
 import contextlib
 import pathlib
@@ -15,3 +15,10 @@ def thread_files(pid: int, name: str) -> dict[pathlib.Path, str]:
 
 def children(pid: int) -> list[int]:
     return [int(child) for text in thread_files(pid, "children").values() for child in text.split()]
+
+
+def is_running(process):
+    try:
+        return pathlib.Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
+    except OSError:
+        return False
