@@ -1,32 +1,17 @@
 """Damaged and hostile backups change nothing, and a restore deletes nothing."""
 
 import http.server
-import json
 import os
 import struct
 import threading
-import zlib
 
 import pytest
 from alerts.support import put
 from weirtest import check, equal, running, serving
 
+from backup.file_format import FLOWS, VALID, framed
 from backup.support import LOOPBACK, at, fail, files, succeed
 
-MANIFEST = {"formatVersion": 1, "release": "0.8-1", "created": "2027-01-01T00:00:00Z", "histories": []}
-FLOWS = ("data/flows.json", b'{"flows": {"restored": {"value": "bytes"}}}')
-
-
-def framed(*entries, **manifest):
-    """An implementation of the format that shares no code with Weir."""
-    result, crc = b"weir-backup 1\n", 0
-    for name, data in [("manifest", json.dumps(MANIFEST | manifest).encode()), *entries, ("end", b"")]:
-        crc = zlib.crc32(name.encode() + data, crc)
-        result += struct.pack(">II", len(name), len(data)) + name.encode() + data + struct.pack(">I", crc)
-    return result
-
-
-VALID = framed(FLOWS)
 NAMES = ["data/../x.json", "/x.json", "data/apps/../../x", "data/apps//x", "data/apps/a\0b", "data/history/index"]
 NAMES += ["data/promotion.json", "data/.weir.lock", "history/0/index", "store/key", "manifest", "unknown"]
 INVALID = [

@@ -4,13 +4,14 @@ import shutil
 
 import pytest
 from weirtest import capture, check, equal, serving, wait_until
+from weirtest.billing import HOUR
 from weirtest.customers import MIDNIGHT
 from weirtest.history_samples import send, totals
 from weirtest.switches import replayed
 
+from backup.billing_state import configure, expect, observe_original, traffic
+from backup.file_format import framed
 from backup.support import LOOPBACK, at, fail, files, succeed
-from backup.test_bills import HOUR, configure, expect, observe_original, traffic
-from backup.test_files import framed
 
 pytestmark = pytest.mark.timeout(200)
 

@@ -6,8 +6,8 @@ from weirtest.billing import feed
 from weirtest.clusters import clustered
 from weirtest.history_cluster import wait_settled
 
+from backup.billing_state import traffic
 from backup.support import at, attempt, fail, succeed
-from backup.test_bills import traffic
 
 pytestmark = pytest.mark.timeout(200)
 

@@ -7,8 +7,8 @@ import socket
 import pytest
 from weirtest import check, equal, running, wait_until
 
+from backup.file_format import VALID
 from backup.support import files
-from backup.test_files import VALID
 
 PREVIOUS = {"backup": b"previous"}
 
