@@ -16,7 +16,7 @@ import pytest
 from security.accounts import command
 from weirtest import ROOT, Rest, check, equal, send_udp, serving, skip, wait_equal, wait_until, weir
 
-from migration.test_forwarding import put, traffic
+from migration.support import put, traffic
 
 SCRIPT = """setHttpHandler(request => {
   if (request.path) storeDelete(request.path[0]);

@@ -33,7 +33,8 @@ from weirtest import (
 from weirtest.clusters import clustered
 from weirtest.flow_collectors import daemon
 from weirtest.threads import thread_files
-from weirtest.traffic import packet_sample
+
+from migration.support import packet, put, traffic
 
 
 class Collector(threading.Thread):
@@ -62,11 +63,6 @@ def closed_port():
         return probe.getsockname()[1]
 
 
-def put(server, path, body):
-    answer = server.ask(f"{path}/json", "PUT", body=json.dumps(body))
-    assert answer.status == 204, answer.text
-
-
 def forward(server, name, port, **more):
     put(server, f"/forwarding/{name}", {"address": "127.0.0.1", "port": port} | more)
 
@@ -81,17 +77,6 @@ def state(server, path):
 
 def agent_total(server, counter):
     return sum(agent[counter] for agent in server.json("/agents/json").values())
-
-
-def packet(sequence, source="198.51.100.1", destination="203.0.113.1", **more):
-    return packet_sample(sequence, socket.inet_aton(source), socket.inet_aton(destination), **more)
-
-
-def traffic(count, agents=5, first=1):
-    return [
-        datagram(f"192.0.2.{1 + number % agents}", first + number // agents, packet(first + number // agents))
-        for number in range(count)
-    ]
 
 
 def by_agent(datagrams):

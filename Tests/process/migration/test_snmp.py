@@ -5,16 +5,11 @@ machine.
 """
 
 import contextlib
-import ctypes
 import os
-import select
 import shutil
-import socket
 import subprocess
-import threading
 import time
 
-import pytest
 from security.accounts import command
 from weirtest import (
     CACHE,
@@ -35,60 +30,29 @@ from weirtest import (
 from weirtest.clusters import clustered
 
 from migration import snmp_agents
-from migration.test_forwarding import packet, put
-
-PORT = 1161
-POLLING = ["--snmp-ifname", "--snmp-port", PORT, "--snmp-community", "secret", "--snmp-timeout", "0.5"]
-SNMP = [*POLLING, "--snmp-allow", "127.0.0.0/8,::1"]
-IF_NAME, IF_ALIAS, IF_DESCR, LLDP = (
-    "1.3.6.1.2.1.31.1.1.1.1",
-    "1.3.6.1.2.1.31.1.1.1.18",
-    "1.3.6.1.2.1.2.2.1.2",
-    "1.0.8802.1.1.2.1",
+from migration.snmp_polling import (
+    IF_ALIAS,
+    IF_DESCR,
+    IF_NAME,
+    LLDP,
+    POLLING,
+    PORT,
+    SNMP,
+    Silent,
+    agent_program,
+    counters,
+    doctor,
+    names,
+    own_network,  # noqa: F401
+    snmpd,
+    status,
+    v3,
 )
-
-
-@pytest.fixture(autouse=True)
-def own_network():
-    """Every test has its own process (isolation.py), so this affects no other."""
-    if ctypes.CDLL(None).unshare(0x40000000) != 0:  # CLONE_NEWNET
-        pytest.skip("no permission to create a network namespace")
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+from migration.support import packet, put
 
 
 def add_address(address):
     subprocess.run(["ip", "address", "add", address, "dev", "lo"], check=True)
-
-
-@contextlib.contextmanager
-def agent_program(name, arguments, log, is_ready, **environment):
-    if not (program := shutil.which(name)):
-        pytest.skip(f"no {name}")
-    with open(log, "w") as output:
-        process = subprocess.Popen(
-            [program, *map(str, arguments)], stdout=output, stderr=output, env=os.environ | environment
-        )
-    try:
-        wait_until(f"{name} listens", lambda: is_ready in log.read_text() or process.poll() is not None, 30)
-        assert process.poll() is None, log.read_text()
-        yield process
-    finally:
-        process.kill()
-        process.wait()
-
-
-def snmpd(directory, *lines):
-    """Serves the namespace's own interface, `lo`, at all addresses."""
-    (directory / "snmpd.conf").write_text("\n".join(["sysName leaf1.example", *lines, ""]))
-    modules = "system_mib,ifTable,ifXTable,vacm_conf,usmConf,snmpEngine"
-    return agent_program(
-        "snmpd",
-        ["-f", "-C", "-c", directory / "snmpd.conf", "-Lo", "-I", modules, f"udp:{PORT},udp6:[::1]:{PORT}"],
-        directory / "snmpd.log",
-        "NET-SNMP version",
-        MIBS="",
-        SNMP_PERSISTENT_DIR=str(directory / "snmpd"),
-    )
 
 
 def snmpsim(directory, objects):
@@ -125,29 +89,6 @@ def snmpsim(directory, objects):
         PYTHONPATH=f"{directory}/python",
         PYTHONUNBUFFERED="1",
     )
-
-
-def counters(agent, sequence, *indexes, **more):
-    return datagram(
-        agent, sequence, *(counters_sample(sequence, 0, index, generic_interface(index)) for index in indexes), **more
-    )
-
-
-def status(server, agent):
-    return server.json(f"/snmp/{agent}/json").get(agent, {})
-
-
-def names(server, agents="ALL", metric="ifname", query=""):
-    cells = server.json(f"/dump/{agents}/{metric}/json{query}")
-    return {(cell["agent"], cell["dataSource"]): cell["metricValue"] for cell in cells}
-
-
-def doctor(server, *agent):
-    return " ".join(command("doctor", *agent, "--server", f"127.0.0.1:{server.http}").stdout.split())
-
-
-def v3(user, *more):
-    return ["-Dsnmp.version=3", f"-Dsnmp.user={user}", *(f"-Dsnmp.{setting}" for setting in more)]
 
 
 def test_versions_and_credentials(directory):
@@ -318,28 +259,6 @@ def test_polls_again_after_changes(directory):
         with snmpsim(directory, switch(**{f"{IF_NAME}.1": "renamed"})):
             send_udp(server.sflow, [counters(agent, sequence, 1) for sequence in (1, 2, 3)])
             wait_equal("after a restart", lambda: names(server)[agent, "1"], "renamed", 20)
-
-
-class Silent(threading.Thread):
-    """Agents that count requests and never respond."""
-
-    def __init__(self, addresses):
-        super().__init__(daemon=True)
-        self.requests, self.sockets, self.poll = dict.fromkeys(addresses, 0), {}, select.poll()
-        for address in addresses:
-            listener = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-            listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            listener.bind((address, PORT))
-            self.sockets[listener.fileno()] = address, listener
-            self.poll.register(listener, select.POLLIN)
-        self.start()
-
-    def run(self):
-        while True:
-            for descriptor, _ in self.poll.poll():
-                address, listener = self.sockets[descriptor]
-                listener.recv(2000)
-                self.requests[address] += 1
 
 
 def test_only_allowed_agents_are_polled(directory):

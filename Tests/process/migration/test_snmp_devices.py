@@ -23,8 +23,7 @@ from weirtest.inputs import input_file
 from weirtest.leaves import between
 
 from migration.snmp_agents import Device, agents, read_snmprec
-from migration.test_forwarding import packet, put
-from migration.test_snmp import (
+from migration.snmp_polling import (
     IF_ALIAS,
     IF_DESCR,
     IF_NAME,
@@ -41,6 +40,7 @@ from migration.test_snmp import (
     status,
     v3,
 )
+from migration.support import packet, put
 
 SYS_NAME = "1.3.6.1.2.1.1.5"
 LEAF, SPINE = "127.0.0.2", "127.0.0.3"
