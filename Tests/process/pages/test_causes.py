@@ -9,23 +9,16 @@ from alerts.support import QUIET, Switch, hooks, put
 from security.accounts import add_token
 from weirtest import check, counters_sample, datagram, equal, generic_interface, running, send_udp, serving, wait_until
 from weirtest.captures import replay
-from weirtest.console import Console
 from weirtest.faults import simulate_faults
 from weirtest.scripts import LOOPBACK
 
-from .test_jobs import Fault, done, pairs
+from pages.jobs import Fault, console_of, done, pairs
 
 pytestmark = pytest.mark.timeout(400)
 
 SECONDS = 480
 # The switch returns so early that the hold of its incident ends within the capture.
 FAULTS = "dark-lane:start=380,saturation:start=400,link-down:start=200:duration=120,switch-silent:start=220:duration=80,saturation:start=80:duration=80"
-
-
-def console_of(browser, server):
-    console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
-    console.fabric = "causes"
-    return console
 
 
 def copied(console, label):

@@ -14,13 +14,11 @@ from weirtest.console import Console
 from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, mac, replayed
 
-from .test_sites import near, number
+from pages.support import UNIT, column, has_rates, near, number
 
 HOUR, DAY = 3600, 86_400
 TODAY, YESTERDAY, LAST_WEEK = 7 * DAY, 6 * DAY, 0
 RECORDED = HOUR + 300
-# The rate of a flow with a sample every ten seconds, in bit/s: frames have 1,018 bytes, and 1 in 1,000 is sampled.
-UNIT = 1018 * 8 * 1000 / 10
 
 # By address: the leaf and the port.
 BLUE_WEB, BLUE_DB, RED_WEB, RED_DB = "10.1.1.1", "10.1.2.1", "10.2.1.1", "10.2.2.1"
@@ -110,20 +108,6 @@ def done(console: Console, job: str) -> None:
 def explore(console: Console) -> None:
     console.open()
     console.click("nav a", "Traffic", leads_to="flows.html")
-
-
-def column(console: Console, table: str, title: str) -> list[str]:
-    selector = json.dumps(f"{table} td[data-title='{title}']")
-    texts: list[str] = console.page.value(f"[...document.querySelectorAll({selector})].map(cell => cell.innerText)")
-    return [text.rstrip("↗") for text in texts]
-
-
-def has_rates(console: Console, table: str, key: str, expected: dict[str, float]) -> None:
-    """The first rows have these mean rates, in units."""
-    rows = list(zip(column(console, table, key), column(console, table, "Mean"), strict=True))[: len(expected)]
-    equal(f"{table}: the rows", [value for value, _ in rows], list(expected))
-    for (value, rate), units in zip(rows, expected.values(), strict=True):
-        near(f"{table}: {value}", number(rate), units * UNIT, 0.02)
 
 
 def a_tenant(console: Console) -> None:

@@ -2,8 +2,6 @@
 and must name the cause that the simulator has planted: on the demo's fabric, with an overlay, and with 264 switches."""
 
 import json
-import os
-import pathlib
 
 import pytest
 from alerts.support import QUIET, SECRET, hooks
@@ -12,6 +10,8 @@ from weirtest.captures import replay
 from weirtest.console import Console
 from weirtest.faults import simulate_faults
 from weirtest.switches import cables
+
+from pages.jobs import Fault, done, pairs
 
 SECONDS = 720
 # Each is placed at the next leaf; in this order they do not affect each other's flows. The last one was ten minutes
@@ -23,14 +23,6 @@ FABRICS = {
     # 10,240 ports of switches and servers
     "264 switches": {"leaves": 256, "spines": 8, "hosts": 12, "rate": 4000},
 }
-
-
-class Fault:
-    def __init__(self, fields):
-        self.port, self.peer = f"{fields['node']} {fields['port']}", f"{fields['peer']} {fields['peerPort']}"
-        self.node, self.host, self.host_address = fields["node"], fields["peer"], fields["peerAgent"]
-        self.pairs = [tuple(flow.split(",")[:2]) for flow in fields.get("flows", "").split(";") if flow]
-        self.begin, self.end = int(fields["begin"]), int(fields["end"])
 
 
 def topology(leaves, spines, **_):
@@ -46,18 +38,6 @@ def topology(leaves, spines, **_):
             for spine in range(1, spines + 1)
         }
     }
-
-
-def pairs(console, selector):
-    return [(row[0].split()[0], row[1].split()[0]) for row in console.rows(selector)]
-
-
-def done(console, job):
-    check(f"{job}: at most three clicks", console.clicks <= 3, console.clicks)
-    equal(f"{job}: no errors in the browser", console.page.console, [])
-    figure(f"clicks: {job}", console.clicks)
-    if folder := os.environ.get("SCREENSHOTS"):
-        console.page.screenshot(pathlib.Path(folder, f"{console.fabric} - {job}.png"), whole=True)
 
 
 def show_my_topology(console, server, wiring):

@@ -11,8 +11,8 @@ from weirtest import check, equal, serving, wait_until, weir
 from weirtest.captures import replay
 from weirtest.console import Console
 
-from .test_settings import create
-from .test_sites import done, near, number
+from pages.jobs import create
+from pages.support import done, near, number
 
 PODS = int(os.environ.get("PODS", "2"))
 RULES = {

@@ -20,7 +20,7 @@ from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, mac, replayed
 from weirtest.tables import Peer, Route, packed, update
 
-from .test_explorer import column, has_rates
+from pages.support import column, has_rates
 
 HOUR = 3600
 SERVER, LOCAL_AS = "10.1.0.1", 65000

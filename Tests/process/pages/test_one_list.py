@@ -4,8 +4,7 @@ from weirtest import check, equal, serving
 from weirtest.captures import replay
 from weirtest.faults import simulate_faults
 
-from .test_causes import console_of
-from .test_jobs import Fault, done
+from pages.jobs import Fault, console_of, done
 
 FAULTS = "silent-loss:start=130:duration=120,link-down:start=560"
 # Half a polling interval. Unit: milliseconds.

@@ -9,8 +9,7 @@ from weirtest import check, equal, serving, wait_until
 from weirtest.netbox import TOKEN, NetBox
 from weirtest.scripts import LOOPBACK
 
-from .test_causes import console_of
-from .test_jobs import done
+from pages.jobs import console_of, create
 
 
 @pytest.fixture
@@ -24,14 +23,6 @@ def console(browser, server):
     console = console_of(browser, server)
     yield console
     console.page.close()
-
-
-def create(console, button, **values):
-    console.open()
-    console.click("nav a", "Settings", leads_to="settings.html")
-    console.click("main button", button)
-    console.save(**values)
-    done(console, button)
 
 
 def edit(console, section, **values):

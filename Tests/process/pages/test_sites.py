@@ -13,11 +13,12 @@ from weirtest.console import Console
 from weirtest.faults import simulate_faults
 from weirtest.switches import Network, replayed
 
+from pages.support import done, near, number
+
 pytestmark = pytest.mark.timeout(400)
 
 SECONDS = 640
 HOST_SPEED = 25e9
-PREFIXES = {"": 1, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12}
 CUSTOMER = 'Müller "&" Söhne'
 RULES = {
     "amsterdam": {"switches": ["pod1-*", "pod2-*", "core*"], "labels": {"site": "ams1"}},
@@ -43,25 +44,10 @@ class Truth:
         self.first, self.second = [8 * int(rate) for rate in re.findall(r"ifinoctets=(\d+)", text)[:2]]
 
 
-def number(text, unit="bit/s"):
-    """The first quantity with this unit."""
-    digits, prefix = re.search(rf"([\d.]+) ([kMGT]?){unit}", text).groups()
-    return float(digits) * PREFIXES[prefix]
-
-
-def near(what, value, truth, tolerance=0.01):
-    check(what, abs(value - truth) <= tolerance * truth, (value, truth))
-
-
 def column(console, selector, title, row=""):
     """The cells of a column, in the rows that have a text."""
     index = [text.strip() for text in console.text(f"{selector} th").split("\n")].index(title)
     return [cells[index] for cells in console.rows(selector) if row in " ".join(cells)]
-
-
-def done(console, job):
-    check(f"{job}: at most three clicks", console.clicks <= 3, console.clicks)
-    equal(f"{job}: no errors in the browser", console.page.console, [])
 
 
 def where_is_the_trouble(console):
