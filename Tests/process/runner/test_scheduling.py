@@ -6,7 +6,7 @@ from unittest.mock import Mock
 import pytest
 from weirtest import admission
 
-from runner.test_retries import runner, write_examples
+from runner.support import runner, write_examples
 
 TESTS = """
 import pathlib, pytest

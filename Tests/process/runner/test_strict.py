@@ -7,7 +7,7 @@ import sys
 import pytest
 from weirtest import ROOT
 
-from runner.test_retries import run_examples, runner
+from runner.support import run_examples, runner
 
 pytestmark = pytest.mark.timeout(300)
 
