@@ -21,7 +21,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 from security.accounts import STRANGER
-from security.test_permissions import operations
+from security.support import operations
 from weirtest import (
     BRIEF_DEMO,
     ROOT,

@@ -21,7 +21,7 @@ from weirtest.cluster_tls import Authority, options
 from weirtest.clusters import clustered
 from weirtest.hosts import Host
 
-from security.test_cluster_secret import OTHER, SECRET, logs, written
+from security.cluster_secrets import OTHER, SECRET, logs, written
 
 MARKER = b"a-port-name-that-is-confidential"
 ETH_P_ALL = 3

@@ -10,34 +10,9 @@ from weirtest.clusters import Node, clustered, free_port
 from weirtest.links import Link
 
 from security.accounts import command
+from security.cluster_secrets import NO_HANDSHAKE, OTHER, SECRET, has_complete_results, logs, open_stream, written
 
 NOBODY = 65534
-# What `open_stream` returns when the TLS handshake fails.
-NO_HANDSHAKE = "0"
-SECRET, OTHER = "0123456789abcdef-first", "0123456789abcdef-second"
-
-
-def written(path, *lines):
-    path.with_suffix(".new").write_text("\n".join(lines))
-    return path.with_suffix(".new").rename(path)
-
-
-def open_stream(node, path, secret=None):
-    """The status with which a node answers a client that opens a stream between nodes and ends it at once."""
-    headers = streams.member_headers(node.cluster, secret)
-    return str(streams.post(node.cluster, path, headers, secret=secret).status)
-
-
-def logs(node, *texts):
-    def is_logged():
-        return any(all(text in line for text in texts) for line in node.errors)
-
-    wait_until(f"a log line with {texts}", is_logged, 20)
-
-
-def has_complete_results(cluster):
-    answers = [node.ask("/agents/json", headers={"Weir-Require": "complete"}) for node in cluster.coordinators]
-    return all(answer.status == 200 and answer.json for answer in answers)
 
 
 def test_secret_is_required_and_can_be_rotated(directory):

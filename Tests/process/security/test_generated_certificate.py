@@ -10,7 +10,7 @@ from weirtest.cluster_tls import Authority, install, options
 from weirtest.clusters import clustered
 from weirtest.diagnostics import doctor
 
-from security.test_tls_clients import curl
+from security.support import curl
 
 LOOPBACK = ["--sflow-address", "127.0.0.1", "--sflow-port", "0"]
 

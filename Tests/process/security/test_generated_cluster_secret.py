@@ -10,7 +10,7 @@ from weirtest.clusters import clustered, free_port
 from weirtest.kubernetes import fake_kubernetes
 
 from security.accounts import command
-from security.test_cluster_secret import NO_HANDSHAKE, OTHER, SECRET, has_complete_results, open_stream, written
+from security.cluster_secrets import NO_HANDSHAKE, OTHER, SECRET, has_complete_results, open_stream, written
 
 SECRETS = "/api/v1/namespaces/weir/secrets"
 EMPTY = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "weir-cluster", "labels": {"owner": "helm"}}}

@@ -1,7 +1,6 @@
 """Every route of the API description with every role: directly, through a following coordinator, and from a script."""
 
 import json
-import re
 import subprocess
 import urllib.parse
 
@@ -21,6 +20,7 @@ from security.accounts import (
     leader_and_follower,
     wait_for_script,
 )
+from security.support import operations
 
 OPEN = {
     "/version",
@@ -55,23 +55,6 @@ def expected_role(method, path):
     if method == "GET" or path.startswith("/temporaryflow/"):
         return "read"
     return "protect" if path.startswith(("/bgp/", "/protection/")) else "write"
-
-
-def operations(server, headers):
-    """Method, path pattern, a path with example values, and the description of each route."""
-    for pattern, methods in server.ask("/api-docs", headers=headers).json["paths"].items():
-        for method, description in methods.items():
-            examples = {
-                one["name"]: one.get("example", "x")
-                for one in description.get("parameters", [])
-                if one.get("in") == "path"
-            }
-            yield (
-                method.upper(),
-                pattern,
-                re.sub(r"\{(\w+)\}", lambda name: urllib.parse.quote(examples[name[1]]), pattern),
-                description,
-            )
 
 
 def outcome(status, text):

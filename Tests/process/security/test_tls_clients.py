@@ -12,6 +12,7 @@ from weirtest import BRIEF_DEMO, ROOT, check, equal, figure, serving, wait_equal
 from weirtest.clusters import free_port, request
 
 from security.accounts import PASSWORD, add_token, add_user, certificate, command
+from security.support import curl
 
 
 @pytest.fixture
@@ -24,16 +25,6 @@ def secured(directory):
     ) as server:
         server.cert, server.key, server.token, server.url = cert, key, token, f"https://localhost:{server.http}"
         yield server
-
-
-def curl(*arguments):
-    return subprocess.run(
-        ["curl", "-s", "-o", "/dev/null", "-w", "%{http_code} %{http_version}", *map(str, arguments)],
-        capture_output=True,
-        text=True,
-        timeout=30,
-        check=False,
-    ).stdout
 
 
 def test_curl(secured, directory):
