@@ -4,10 +4,9 @@ import json
 import struct
 
 from weirtest import check, equal, framed, serving, wait_equal, wait_until
+from weirtest.assignments import host_capture, owner, put
 from weirtest.history_samples import START
 from weirtest.switches import Network, frame, replayed
-from workloads.test_assignments import owner, put
-from workloads.test_conflicts import host_capture
 
 
 def warning(server, path):

@@ -19,11 +19,11 @@ from weirtest.clusters import Coordinator, Etcd, add_foreign_worker, clustered
 from weirtest.etcd_access import encoded
 from weirtest.floods import Flood, border
 from weirtest.monitoring import PROMTOOL
+from weirtest.pod_watcher import watching
 from weirtest.switches import interface
 from weirtest.tables import Peer
 from weirtest.traffic import packet_sample
 from weirtest.wrong_clock import WrongClock
-from workloads.test_kubernetes import watching
 
 from .recording import RULES, Recording
 

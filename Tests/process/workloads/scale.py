@@ -5,11 +5,10 @@ import concurrent.futures
 
 import pytest
 from weirtest import *
+from weirtest.assignments import LOCAL, MINUTE, many, owner, post, put
 from weirtest.clusters import clustered
 from weirtest.history_samples import START, packet, totals
 from weirtest.switches import Network, frame, replayed
-
-from workloads.test_assignments import LOCAL, MINUTE, many, owner, post, put
 
 COUNT, CHANGES = 150_000, 2000
 

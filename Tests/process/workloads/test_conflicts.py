@@ -4,21 +4,13 @@ import itertools
 import re
 
 from weirtest import *
+from weirtest.assignments import LOCAL, host_capture, intervals, listed, many, owner, post, put
 from weirtest.clusters import clustered
 from weirtest.history_samples import START
+from weirtest.pod_watcher import pod, source_up, watching
 from weirtest.switches import Network, frame, replayed
 
-from workloads.test_assignments import LOCAL, intervals, listed, many, owner, post, put
-from workloads.test_kubernetes import pod, source_up, watching
-
 X, Y = "10.0.0.1", "10.0.0.2"
-
-
-def host_capture(directory, name, times):
-    network = Network()
-    for seconds in times:
-        network.describe(seconds, name, {2: 1})
-    return network.write(directory / f"{name}.pcap"), network.agent(name)
 
 
 def test_moved_address_retains_its_past(directory):

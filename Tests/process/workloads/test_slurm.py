@@ -6,12 +6,10 @@ import shutil
 
 import pytest
 from weirtest import *
+from weirtest.assignments import LOCAL, host_capture, intervals, listed, owner, put
 from weirtest.history_samples import START
 from weirtest.hosts import Host, ip
 from weirtest.switches import replayed
-
-from workloads.test_assignments import LOCAL, intervals, listed, owner, put
-from workloads.test_conflicts import host_capture
 
 CONFIGURATION = """
 ClusterName=hpc
