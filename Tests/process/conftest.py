@@ -10,7 +10,7 @@ import weirtest
 from weirtest.admission import admitted
 from weirtest.browser import CHROMIUM, MISSING, browsing
 from weirtest.core import core_tests
-from weirtest.disks import disk  # noqa: F401
+from weirtest.small_disk import disk  # noqa: F401
 
 pytest_plugins = ["weirtest.isolation"]
 

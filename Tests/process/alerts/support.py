@@ -1,5 +1,5 @@
-"""A switch whose ports exceed a threshold on request, receivers that check what Slack and PagerDuty document, and a
-real Alertmanager."""
+"""A switch whose ports exceed a threshold on request, receivers that check what Slack and PagerDuty document, a
+real Alertmanager, and the notifications of a replayed capture."""
 
 import contextlib
 import http.server

@@ -13,8 +13,8 @@ OPTIONS = ["--events-max", "100000"]
 
 
 def each_size(datagrams_per_second):
-    """Runs a test with few shards, which move sooner and make queries cheaper, and with --exhaustive with the default number and
-    this rate. Datagrams are in transit at every fault in both cases."""
+    """Runs a test with few shards, which move sooner and make queries cheaper, and with --exhaustive with the default
+    number and this rate. Datagrams are in transit at every fault in both cases."""
     full = pytest.param(1024, datagrams_per_second, marks=pytest.mark.exhaustive)
     return pytest.mark.parametrize(("shards", "rate"), [(128, 4_000), full])
 

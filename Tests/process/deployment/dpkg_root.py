@@ -65,6 +65,7 @@ class Machine:
                 "--force-not-root",
                 *arguments,
             ],
+            check=False,
             capture_output=True,
             text=True,
             timeout=60,

@@ -12,7 +12,7 @@ FOLDER = ROOT / "k8s"
 
 
 def run(*command, **options):
-    return subprocess.run(command, capture_output=True, text=True, timeout=120, **options)
+    return subprocess.run(command, capture_output=True, text=True, timeout=120, check=False, **options)
 
 
 def read(validator, text):

@@ -5,8 +5,8 @@ import shutil
 
 from weirtest import *
 from weirtest.captures import simulated
-from weirtest.disks import DISK_BYTES
 from weirtest.history_samples import incompressible, packet, send, totals
+from weirtest.small_disk import DISK_BYTES
 from weirtest.switches import replayed
 
 from history.support import storage_is_up

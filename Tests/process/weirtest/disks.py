@@ -1,15 +1,8 @@
-"""Disks that fail: one that hangs or becomes read-only, played by a library between a program and its system calls,
-and one that is small enough to fill."""
+"""A disk that hangs or becomes read-only: a small library between a program and its system calls plays it."""
 
-import ctypes
 import os
 import pathlib
 import subprocess
-
-import pytest
-
-CLONE_NEWNS = 0x20000
-DISK_BYTES = 8 << 20
 
 
 class FaultyDisk:
@@ -42,15 +35,3 @@ class FaultyDisk:
         # The library maps the file, so it must never be truncated.
         with open(self._fault, "r+b") as file:
             file.write(fault)
-
-
-@pytest.fixture
-def disk(directory):
-    if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
-        pytest.skip("no permission to create a mount namespace")
-    path = directory / "disk"
-    path.mkdir()
-    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
-    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "none", path], check=True)
-    yield path
-    subprocess.run(["umount", "--lazy", path], check=True)

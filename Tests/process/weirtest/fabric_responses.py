@@ -78,7 +78,8 @@ FLOW_QUERIES = [
     "/group/json",
     "/flowlocations/ALL/pair/json?key=10.4.1.2,10.4.3.2",
 ]
-# The numbers and the order of events may differ between a single process and a cluster; everything else must be the same.
+# The numbers and the order of events may differ between a single process and a cluster; everything else must be
+# the same.
 EVENT_QUERIES = ["/events/json", "/flows/json"]
 
 

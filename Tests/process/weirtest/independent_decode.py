@@ -11,8 +11,8 @@ from weirtest import equal
 
 
 def smoothed_rates(samples, end, t):
-    """The final rate of each address pair at each of its data sources: the octets that each sample stands for, decayed by its age. A flow
-    ends after a silence of ten times t."""
+    """The final rate of each address pair at each of its data sources: the octets that each sample stands for,
+    decayed by its age. A flow ends after a silence of ten times t."""
     flows = defaultdict(dict)
     for time, place, pair, octets in samples:
         rate, last = flows[pair].get(place, (0, time))

@@ -18,7 +18,8 @@ PROMETHEUS = os.environ.get("PROMETHEUS") or shutil.which("prometheus")
 
 
 def configuration(directory, port, seconds=2, smoothing=15):
-    """deploy/prometheus/prometheus.yml with another port and token file, shorter intervals and smoothing time, and otherwise unchanged."""
+    """deploy/prometheus/prometheus.yml with another port and token file, shorter intervals and smoothing time, and
+    otherwise unchanged."""
     server = Rest()
     server.http = port
     (directory / "token").write_text(
