@@ -66,6 +66,7 @@ UNTYPED_QUERIES = [
 IMPORT = re.compile(
     r"^[ \t]*(?:@\w+(?:\([^)]*\))?[ \t]+)*(?:(?:public|package|internal|fileprivate|private)[ \t]+)?"
     r"import[ \t]+(?:(?:struct|class|enum|protocol|func|var|let|typealias)[ \t]+)?([A-Za-z_][\w.]*)", re.M)
+PYTHON_IMPORT = re.compile(r"^[ \t]*(?:from +[\w.]+ +)?import +(?:\([^)]*\)|.*)", re.M)
 
 
 class Finding(NamedTuple):
@@ -334,9 +335,19 @@ def check_shell_blocks(repository):
                 yield Finding(path, line_of(text, found.start()), "shell", f"shell syntax error: {problem}")
 
 
+def check_test_imports(repository):
+    """A test file can be renamed, split or deleted without breaking another file."""
+    for path in repository.matching(r".*\.py"):
+        text = repository.files[path]
+        for found in PYTHON_IMPORT.finditer(text):
+            if name := re.search(r"\btest_\w+", re.sub(r"#.*", "", found[0])):
+                advice = f"{name[0]} is a test file or a test: move what is shared to a support module or to weirtest"
+                yield Finding(path, line_of(text, found.start()), "test imports", advice)
+
+
 RULES = [
     check_layers, check_clocks, check_top_level, check_openings, check_names, check_sizes, check_words, check_references,
-    check_code_names, check_shell_blocks, check_testable, check_assertions, check_queries,
+    check_code_names, check_shell_blocks, check_testable, check_assertions, check_queries, check_test_imports,
 ]
 
 
@@ -435,12 +446,18 @@ def bad_repositories():
     yield "links", 1, Repository({"Sources/A.md": "`SFlow/Gone` `SFlow/A` `SFlow`\n", "Sources/Protocols/SFlow/A.swift": head})
     yield "links", 1, Repository({"Sources/A.md": "`GoneType` `OneType.member` `ALL`\n", "Sources/Protocols/SFlow/A.swift": head + "OneType member"})
     yield "shell", 1, Repository({"README.md": "```sh\nfor x in 1 2; do echo $x\n```\n"})
+    for line in [
+        "from history.test_flows import totals", "from .test_flows import totals", "import os, history.test_flows",
+        "from history import test_flows as flows", "from . import (\n    support,\n    test_flows,\n)", "    import test_flows",
+    ]:
+        yield "test imports", 2, Repository({"cluster/a.py": f"if True:\n{line}\n"})
 
 
 GOOD = Repository(
     {
         "README.md": "[a](Sources/ARCHITECTURE.md#x-1) [b](https://example.org/x) `Sources/*/x` `A.swift` Sources/Protocols/SFlow.\n"
         "```sh\nbash Tests/run.sh | head -n 1\n```\n",
+        "Tests/test_a.py": "import pytest  # See test_b.py.\nfrom weirtest.support import latest_flows\ndef test_a(): pass\n",
         "Tests/run.sh": "mktemp -t x.XX" "XXXX\ncd /home/network/work/\n",
         "Sources/ARCHITECTURE.md": "[up](../README.md) and Sources/weir.\n## X\n## X\n",
         "Sources/Protocols/SFlow/A.swift": "/// What.\npackage import Bytes\n// import Foundation, Date( and try" "!\n",
