@@ -499,7 +499,7 @@ let package = Package(
             "Protocols/TransportTests",
             ["COpenSSL", "FairWaiting", "OutboundHTTP", "SeededRandom", "Transport", nioCore, nioEmbedded, nioPosix, logging]),
 
-        tests("Engine/AlertsTests", ["Alerts", "Definitions", "JSON", "SeededRandom"]),
+        tests("Engine/AlertsTests", ["Alerts", "Bytes", "Definitions", "JSON", "SeededRandom"]),
         tests(
             "Engine/DefinitionsTests",
             [

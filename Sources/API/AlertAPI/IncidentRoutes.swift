@@ -117,8 +117,11 @@ package struct IncidentRoutes: Sendable {
     }
 
     private func select(_ incidents: [Incident], _ request: RouteRequest) throws -> [Incident] {
-        let switches = Set(request.values("agent").filter { !$0.isEmpty }.map { IPAddress($0)?.description ?? $0 })
-        let ports = Set(try request.ifIndexes().map { String($0) })
+        let switches: [String] = request.values("agent").filter { !$0.isEmpty }
+        let agents = Set(switches.compactMap { IPAddress($0) })
+        // A switch without a name is called by its address.
+        let nodes = Set(switches.map { IPAddress($0)?.description ?? $0 })
+        let ports = Set(try request.ifIndexes().map(AlertDataSource.init(ifIndex:)))
         guard ports.isEmpty || !switches.isEmpty else {
             throw HTTPProblem.missingParameter("agent", "ifindex requires the parameter agent")
         }
@@ -126,7 +129,7 @@ package struct IncidentRoutes: Sendable {
             throw HTTPProblem.invalidParameter("severity", "severity: expected one of info, warning, critical")
         }
         return incidents.filter {
-            $0.severity >= severity && (switches.isEmpty || $0.concerns(switches, ifIndexes: ports))
+            $0.severity >= severity && (switches.isEmpty || $0.concerns(agents: agents, nodes: nodes, ports: ports))
         }
     }
 

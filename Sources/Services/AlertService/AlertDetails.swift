@@ -52,12 +52,13 @@ struct AlertDetails: Sendable {
     /// Names the switch and the port at which most of an attack arrives.
     private func nameEntry(of attack: inout Incident, in set: DefinitionSet, at instant: Instant) async {
         let entry: AlertLocation = attack.symptoms[0].condition.location
-        guard let agent = attack.labels["agent"].flatMap({ IPAddress($0) }) else { return }
+        // Attacks that arrive at different switches have no common label.
+        guard attack.labels["agent"] != nil, let agent = attack.symptoms[0].condition.origin.agent else { return }
         let rows = await MetricRows("ifindex", at: [entry], queries, at: instant, allowsPartial: true)
         let polled = rows?.row(at: entry)?.labels
         // A router that sends no counters has no rows.
         let assigned: AssignedNames? = set.assignedNames[agent]
-        let assignedPort: String? = entry.ifIndex.flatMap { assigned?.ports[$0] }
+        let assignedPort: String? = entry.dataSource.flatMap { assigned?.ports[$0.description] }
         attack.labels["node"] = (polled?.hostName ?? assigned?.name)?.shortened(to: Self.textBytesMax)
         attack.labels["port"] = (polled?.interfaceName ?? assignedPort)?.shortened(to: Self.textBytesMax)
     }
@@ -133,12 +134,12 @@ struct AlertDetails: Sendable {
     /// The traffic behind an alert: that of its port, or that which its threshold adds up.
     private func selection(of alert: Incident, in set: DefinitionSet) -> (agents: AgentSelector, filter: SampleFilter?)?
     {
-        if let agent = alert.symptoms[0].condition.labels["agent"] {
+        if let agent = alert.symptoms[0].condition.origin.agent {
             guard let port = alert.portFilter else { return nil }
             // The other flows of a flooded port are only victims.
             let isFlood: Bool = Self.floodKinds.contains(alert.rule.kind)
             let isFlooded: SampleFilter = SampleKey.isBroadcast.equals(true).or(SampleKey.isMulticast.equals(true))
-            return (AgentSelector(listing: [agent]), isFlood ? port.and(isFlooded) : port)
+            return (.listed(addresses: [agent], names: []), isFlood ? port.and(isFlooded) : port)
         }
         guard alert.rule.source == .threshold, let threshold = set.thresholds[alert.rule.name] else { return nil }
         let isTotal = threshold.aggregation != nil && !threshold.byFlow

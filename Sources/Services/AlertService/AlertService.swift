@@ -7,7 +7,7 @@
 // same IDs; none is lost.
 
 package import Alerts
-internal import Bytes
+package import Bytes
 package import Clocks
 internal import Definitions
 internal import Labels
@@ -48,7 +48,7 @@ package actor AlertService: PersistentService {
     private var orphans: [Incident] = []
     private var evaluationCount = 0, standbyCount = 0
     private let knownOutages = Mutex<[Range<Int64>]>([])
-    private let knownSilences = Mutex<[String: [Range<Int64>]]>([:])
+    private let knownSilences = Mutex<[IPAddress: [Range<Int64>]]>([:])
     /// The data time with the clock's elapsed time, when the data time last changed.
     private var lastChange: (data: Int64, elapsed: Duration)
 
@@ -82,7 +82,7 @@ package actor AlertService: PersistentService {
     /// The periods in which Weir did not receive all datagrams. Followers have them too.
     package nonisolated var outages: [Range<Int64>] { knownOutages.withLock { $0 } }
     /// The periods in which switches sent nothing, by agent address. Followers have them too.
-    package nonisolated var silences: [String: [Range<Int64>]] { knownSilences.withLock { $0 } }
+    package nonisolated var silences: [IPAddress: [Range<Int64>]] { knownSilences.withLock { $0 } }
 
     package func dependencies() async -> [Dependency] { await sources.dependencies() }
 

@@ -25,8 +25,7 @@ package struct AlertSources: Sendable {
 
         /// Retiring an agent ends its symptoms, whether or not their checks are running.
         func retirement(of symptom: Symptom, at now: Int64) -> Recovery? {
-            let agent = symptom.condition.location.agent.flatMap { IPAddress($0) }
-            return agent.flatMap(report.liveness.retirement).map { Recovery(at: now, because: $0) }
+            symptom.condition.location.agent.flatMap(report.liveness.retirement).map { Recovery(at: now, because: $0) }
         }
 
         var pastOutages: [(condition: AlertCondition, end: Int64)] {
@@ -85,14 +84,14 @@ package struct AlertSources: Sendable {
         }
         for symptom in incident.symptoms where symptom.rule.source == .problem {
             guard case .subAgent(let subAgent) = symptom.magnitude else { continue }
-            guard let agent = symptom.condition.location.agent.flatMap({ IPAddress($0) }) else { continue }
+            guard let agent = symptom.condition.location.agent else { continue }
             try await fabricMonitor.retire(subAgent: subAgent, of: agent)
         }
         let key = AlertRule(.problem, name: FabricProblem.Kind.linkDown.rawValue, destinations: [:]).key
-        let ports = incident.symptoms.filter { $0.rule == key }.map(\.condition.location).compactMap { location in
-            location.agent.flatMap { IPAddress($0) }.flatMap { agent in
-                location.ifIndex.flatMap { UInt32($0) }.map { (agent, $0) }
-            }
+        let ports = incident.symptoms.compactMap { symptom -> (agent: IPAddress, ifIndex: UInt32)? in
+            let location: AlertLocation = symptom.condition.location
+            guard symptom.rule == key, let agent = location.agent, let ifIndex = location.ifIndex else { return nil }
+            return (agent, ifIndex)
         }
         if !ports.isEmpty { try await fabricMonitor.retire(edgePorts: ports) }
     }

@@ -29,8 +29,8 @@ package actor IncidentPins {
         for incident in incidents {
             var agents = known[incident.id] ?? []
             for condition in incident.symptoms.prefix(Incident.symptomsListedMax).map(\.condition) {
-                for case let text? in [condition.location.agent, condition.peer?.agent] {
-                    guard let agent = IPAddress(text), agents.insert(agent).inserted else { continue }
+                for case let agent? in [condition.location.agent, condition.peer?.agent] {
+                    guard agents.insert(agent).inserted else { continue }
                     let start = condition.since ?? incident.start
                     pins[agent, default: Intervals()].formUnion(EventPins.times(around: start))
                 }

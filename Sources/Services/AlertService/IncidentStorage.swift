@@ -2,6 +2,7 @@
 // resolve or repeat alerts of the past.
 
 internal import Alerts
+internal import Bytes
 internal import JSON
 internal import Logging
 internal import RecordStorage
@@ -13,7 +14,7 @@ actor IncidentStorage {
     /// Whether the alert document of release 0.2 has alerts. It is deleted once they are stored as incidents.
     private var isMigrating = false
     private var storedOutages: [Range<Int64>]?
-    private var storedSilences: [String: [Range<Int64>]] = [:]
+    private var storedSilences: [IPAddress: [Range<Int64>]] = [:]
 
     private static let alertsKey = "alerts"
     /// Copies for the other coordinators, which also serve the history.
@@ -53,9 +54,9 @@ actor IncidentStorage {
         storedOutages = outages
     }
 
-    func write(silences: [String: [Range<Int64>]]) async throws {
+    func write(silences: [IPAddress: [Range<Int64>]]) async throws {
         guard silences != storedSilences else { return }
-        let object = silences.reduce(into: JSONObject()) { $0.set($1.key, JSONValue(periods: $1.value)) }
+        let object = silences.reduce(into: JSONObject()) { $0.set($1.key.description, JSONValue(periods: $1.value)) }
         try await backend.write(IncidentStorage.silencesKey, JSONValue.object(object).bytes(indent: 0))
         storedSilences = silences
     }
@@ -63,9 +64,9 @@ actor IncidentStorage {
     /// What the leader has written.
     func readOutages() async throws -> [Range<Int64>] { try await read(IncidentStorage.outagesKey)?.periods ?? [] }
 
-    func readSilences() async throws -> [String: [Range<Int64>]] {
+    func readSilences() async throws -> [IPAddress: [Range<Int64>]] {
         (try await read(IncidentStorage.silencesKey)?.object?.members ?? []).reduce(into: [:]) {
-            $0[$1.name] = $1.value.periods
+            if let agent = IPAddress($1.name) { $0[agent] = $1.value.periods }
         }
     }
 

@@ -27,7 +27,7 @@ struct MetricRows {
         let found = try? await Completeness.$current.withValue(completeness) {
             let columns = try [metric, "ifindex"].map { try MetricReference($0, in: queries.catalogue) }
             let query = RowQuery(
-                agents: AgentSelector(listing: Array(agents)), columns: .anyOf(columns), filter: .none,
+                agents: .listed(addresses: agents, names: []), columns: .anyOf(columns), filter: .none,
                 wantsLabels: true)
             var merged = try await queries.rows(query, at: instant)
             var found: [String: Row] = [:]
@@ -41,7 +41,9 @@ struct MetricRows {
         rows = found
     }
 
-    private static func key(_ location: AlertLocation) -> String { "\(location.agent ?? "") \(location.ifIndex ?? "")" }
+    private static func key(_ location: AlertLocation) -> String {
+        "\(location.agent?.description ?? "") \(location.dataSource?.description ?? "")"
+    }
 
     func row(at location: AlertLocation) -> Row? { rows[MetricRows.key(location)] }
 

@@ -19,12 +19,13 @@ struct MovedSymptoms {
         // A new address ends the silence of the old one.
         guard symptom.rule.kind != FabricProblem.Kind.switchSilent.rawValue else { return nil }
         let old = symptom.condition.location
-        guard let address = old.agent.flatMap({ IPAddress($0) }) else { return nil }
+        guard let address = old.agent else { return nil }
         let agent = addresses[address] ?? address
         var new = old
-        if agent != address { new.agent = agent.description }
-        if let ifIndex = old.ifIndex.flatMap({ UInt32($0) }), let name = old.port {
-            new.ifIndex = inventory.newIfIndex(of: SwitchPort(agent, ifIndex), named: name)?.description ?? old.ifIndex
+        new.agent = agent
+        if let ifIndex = old.ifIndex, let name = old.port {
+            let renumbered: UInt32? = inventory.newIfIndex(of: SwitchPort(agent, ifIndex), named: name)
+            if let renumbered { new.dataSource = AlertDataSource(ifIndex: renumbered) }
         }
         guard new != old else { return nil }
         var condition = symptom.condition
@@ -34,7 +35,7 @@ struct MovedSymptoms {
 
     /// The IDs that its condition can have. Only a hash of the real one is stored.
     private func ids(of symptom: Symptom, at location: AlertLocation) -> [String] {
-        let place = [location.agent, location.ifIndex].compactMap(\.self)
+        let place = [location.agent?.description, location.dataSource?.description].compactMap(\.self)
         switch symptom.rule.source {
         case .problem:
             let id = ([symptom.rule.name] + place).joined(separator: ":")

@@ -14,9 +14,9 @@ extension FabricReport {
         let inventory: Inventory = survey.inventory
         guard !inventory.assignedNames.isEmpty else { return { _ in [] } }
         return { location in
-            guard let agent = location.agent.flatMap({ IPAddress($0) }) else { return [] }
+            guard let agent = location.agent else { return [] }
             guard let device = inventory.indexOfAgent[agent] else { return [] }
-            guard let ifIndex = location.ifIndex.flatMap({ UInt32($0) }) else {
+            guard let ifIndex = location.ifIndex else {
                 return [inventory.ownNames[device], inventory.names[device]].map { AlertLocation(node: $0) }
             }
             let port = Endpoint(device: device, ifIndex: ifIndex)

@@ -33,7 +33,7 @@ extension FabricReport {
                 condition.isStartAssumed = problem.start - 2 * condition.pollingCycle < listeningSince ?? .min
                 return condition
             }
-            if kind == .switchSilent { rule.undecidedAgents = Set(liveness.lateSwitches(at: time).map(\.description)) }
+            if kind == .switchSilent { rule.undecidedAgents = Set(liveness.lateSwitches(at: time)) }
             rule.observed = time
             rule.isComplete = isComplete
             // Two or three faults at once without a common switch are a coincidence.
@@ -50,14 +50,14 @@ extension FabricReport {
     func recovery(of symptom: Symptom) -> Recovery? {
         guard let kind = FabricProblem.Kind(rawValue: symptom.rule.name) else { return nil }
         let location = symptom.condition.location
-        let agent = location.agent.flatMap { IPAddress($0) }
+        let agent: IPAddress? = location.agent
         let object: Check.Object
         if kind == .collectorDown {
             object = symptom.condition.component?.checkedObject ?? .collector
         } else if kind.isOfJob, let job = location.node {
             object = .job(job, troubledSince: symptom.condition.since ?? 0)
         } else if let agent {
-            object = .device(agent, ifIndex: location.ifIndex.flatMap { UInt32($0) })
+            object = .device(agent, ifIndex: location.ifIndex)
         } else {
             return recovery(ofUnlocated: symptom)
         }
@@ -84,8 +84,7 @@ extension FabricReport {
         // The collector is checked less often than traffic is.
         let slack: Int64 = 5_000_000_000
         guard var since = listeningSince else { return nil }
-        if let agent = symptom.condition.location.agent.flatMap({ IPAddress($0) }), liveness.pollingInterval(agent) > 0
-        {
+        if let agent = symptom.condition.location.agent, liveness.pollingInterval(agent) > 0 {
             guard let heard = liveness.heard(agent), heard.upperBound >= min(symptom.lastFailing, time) else {
                 return nil
             }
@@ -136,8 +135,6 @@ extension AlertCondition {
 extension FabricProblem {
     var condition: AlertCondition {
         var labels = ["node": location.node]
-        labels["agent"] = location.agent?.description
-        labels["dataSource"] = location.ifIndex?.description
         labels["port"] = location.port
         labels["peer"] = peer?.description
         labels["link"] = link
@@ -158,8 +155,11 @@ extension FabricProblem {
         // What is only informative may last for weeks. It must not keep the incident of a fault open.
         let hasMildForm = kind.isCongestion || kind == .linkDown && link != nil
         let variant = severity == .info && hasMildForm ? " mild" : ""
+        let origin = AlertOrigin(
+            agent: location.agent, dataSource: location.ifIndex.map(AlertDataSource.init(ifIndex:)))
+        let scope: String = location.agent?.description ?? location.node
         var condition = AlertCondition(
-            id: id + variant, scope: labels["agent"] ?? location.node, severity: severity, labels: labels)
+            id: id + variant, scope: scope, severity: severity, origin: origin, labels: labels)
         condition.summary = summary.shortened(to: 1024)
         condition.since = start
         condition.peer = peer.map(AlertLocation.init)
@@ -186,8 +186,8 @@ extension Symptom {
     /// For the kinds whose recovery takes a scan of the samples.
     var forwardingFault: (kind: FabricProblem.Kind, site: FaultSite)? {
         guard let kind = FabricProblem.Kind(rawValue: rule.name), kind.isOfForwarding else { return nil }
-        guard let agent = condition.location.agent.flatMap({ IPAddress($0) }) else { return nil }
-        guard let ifIndex = condition.location.ifIndex.flatMap({ UInt32($0) }) else { return nil }
+        guard let agent = condition.location.agent else { return nil }
+        guard let ifIndex = condition.location.ifIndex else { return nil }
         return (kind, FaultSite(SwitchPort(agent, ifIndex), vlan: magnitude?.vlan))
     }
 }
@@ -195,7 +195,8 @@ extension Symptom {
 extension AlertLocation {
     init(_ location: FabricProblem.Location) {
         self.init(
-            agent: location.agent?.description, node: location.node, ifIndex: location.ifIndex?.description,
+            agent: location.agent, node: location.node,
+            dataSource: location.ifIndex.map(AlertDataSource.init(ifIndex:)),
             port: location.port)
     }
 }

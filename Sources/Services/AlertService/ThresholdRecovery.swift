@@ -30,7 +30,6 @@ struct ThresholdRecovery: Sendable {
         // Flows and aggregates have no row whose value could be read.
         let lacksRows = observation.set.flows[threshold.metric] != nil || threshold.aggregation != nil
         guard isComplete || !lacksRows && threshold.timeout == nil else { return [:] }
-        let agents = symptoms.map { $0.condition.location.agent.flatMap { IPAddress($0) } }
         let rows =
             lacksRows
             ? nil
@@ -38,7 +37,8 @@ struct ThresholdRecovery: Sendable {
                 threshold.metric, at: symptoms.map(\.condition.location), queries, at: observation.instant)
         let arrivals = lastArrivalsOfAggregate
         var found: [Symptom.Key: Recovery] = [:]
-        for (symptom, agent) in zip(symptoms, agents) {
+        for symptom in symptoms {
+            let agent: IPAddress? = symptom.condition.location.agent
             if let metric = symptom.condition.labels["metric"], metric != threshold.metric {
                 found[symptom.key] = Recovery(at: now, because: "the rule was changed")
             } else if let reason = agent.flatMap(report.liveness.retirement) {

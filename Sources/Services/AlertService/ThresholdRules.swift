@@ -89,10 +89,10 @@ struct ThresholdRules: Sendable {
     /// Mutes use the names of the inventory.
     private func complete(_ condition: inout AlertCondition, from report: FabricReport) {
         let location = condition.location
-        guard let agent = location.agent.flatMap({ IPAddress($0) }) else { return }
-        let named = report.location(agent: agent, ifIndex: location.ifIndex.flatMap { UInt32($0) })
+        guard let agent = location.agent else { return }
+        let named = report.location(agent: agent, ifIndex: location.ifIndex)
         condition.location = AlertLocation(
-            agent: location.agent, node: named.node, ifIndex: location.ifIndex, port: named.port)
+            agent: agent, node: named.node, dataSource: location.dataSource, port: named.port)
         condition.lags = report.lag(of: named).map { [AlertLocation($0)] } ?? []
         condition.isStale = report.isOverdue(agent) || report.liveness.inventory.hasLeft(agent)
         condition.isUnconfirmed = !report.liveness.hasLatestPolls(of: agent, at: report.time)
@@ -104,16 +104,24 @@ struct ThresholdRules: Sendable {
     private func condition(_ id: String, of threshold: ThresholdDefinition, at place: Place, flowKey: String?)
         -> AlertCondition
     {
-        var labels = place == .fabric ? [:] : ["agent": "\(place.agent)", "dataSource": "\(place.source)"]
-        (labels["metric"], labels["flowKey"]) = (threshold.metric, flowKey)
+        var origin = AlertOrigin()
+        if place != .fabric {
+            origin = AlertOrigin(agent: place.agent, dataSource: AlertDataSource(name: place.source.description))
+        }
+        var labels = ["metric": threshold.metric]
+        labels["flowKey"] = flowKey
         for term in threshold.filter where place == .fabric && term.patterns.count == 1 {
             let value = term.patterns[0]
-            if term.agents != nil { labels[AlertCondition.aggregatedAgentLabel] = value }
+            if term.agents != nil {
+                origin.aggregatedAgent = IPAddress(value)
+                labels[AlertOrigin.aggregatedAgentLabel] = value
+            }
             guard let name = LabelSelector.labelName(in: term.name), !value.isEmpty, !value.contains("*") else {
                 continue
             }
             labels[AlertCondition.scopePrefix + name] = value
         }
-        return AlertCondition(id: id, scope: labels["agent"] ?? "", severity: threshold.severity, labels: labels)
+        let scope: String = origin.agent?.description ?? ""
+        return AlertCondition(id: id, scope: scope, severity: threshold.severity, origin: origin, labels: labels)
     }
 }

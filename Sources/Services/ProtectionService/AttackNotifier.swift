@@ -1,6 +1,7 @@
 // Passes attacks on to the alert service, and sends every event of an attack to the receivers that follow its course:
 // those of `--notify`, and destinations with the format `ddos-protect`.
 
+internal import AgentRecords
 package import Alerts
 internal import Bytes
 internal import Definitions
@@ -65,10 +66,14 @@ package final class AttackNotifier: Sendable {
     func report(_ attacks: [Attack], isComplete: Bool, entry: (AttackKey) -> Place?) {
         let conditions = attacks.filter(\.isReported).map { attack in
             let key = attack.key
-            let place = entry(key)
-            var labels = ["target": "\(key.target)", "kind": key.kind.name, "group": attack.group]
-            (labels["agent"], labels["dataSource"]) = (place.map { "\($0.agent)" }, place.map { "\($0.source)" })
-            var condition = AlertCondition(id: key.name, scope: "\(key.target)", severity: .critical, labels: labels)
+            var origin = AlertOrigin(target: key.target)
+            if let place = entry(key) {
+                origin.agent = place.agent
+                origin.dataSource = AlertDataSource(name: place.source.description)
+            }
+            let labels = ["kind": key.kind.name, "group": attack.group]
+            var condition = AlertCondition(
+                id: key.name, scope: "\(key.target)", severity: .critical, origin: origin, labels: labels)
             var rates =
                 "\(AlertMessage.scaled(attack.peak.packets)) packets/s, \(AlertMessage.scaled(attack.peak.bits))b/s"
             if attack.isRateMinimum { rates += " or more" }

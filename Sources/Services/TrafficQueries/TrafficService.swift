@@ -2,6 +2,7 @@
 // and knows nothing of HTTP: its errors are `QueryError`, `HistoryError` and `HostUnavailable`.
 
 package import BGPSpeaker
+package import Bytes
 internal import Definitions
 internal import FlowLanguage
 internal import History
@@ -22,7 +23,7 @@ package struct TrafficService: Sendable {
     package var accuracy: AccuracyCache?
     package var hasForwardingLoop: @Sendable () -> Bool = { false }
     /// By agent address: when each switch was silent. Unit: nanoseconds since the Unix epoch.
-    package var silences: @Sendable () -> [String: [Range<Int64>]] = { [:] }
+    package var silences: @Sendable () -> [IPAddress: [Range<Int64>]] = { [:] }
 
     package init(_ queries: QueryCoordinator) { self.queries = queries }
 

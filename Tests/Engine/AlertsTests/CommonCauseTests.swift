@@ -1,6 +1,7 @@
 // One incident for each object and event, without hiding what happens later.
 
 import Alerts
+import Bytes
 import Definitions
 import JSON
 import Testing
@@ -25,7 +26,7 @@ extension Bench {
     @Test func theTrafficOfAMembersLAGHasItsOwnFilter() throws {
         var member = condition(1, 2)
         member.labels["direction"] = "out"
-        member.lags = [AlertLocation(agent: "1", ifIndex: "100"), AlertLocation(agent: "2", ifIndex: "200")]
+        member.lags = [location(1, 100), location(2, 200)]
         var bench = Bench()
         bench.run([member], seconds: 5)
         let traffic = try #require(bench.incidents.first?.detailsJSON(listing: []).object?["traffic"]?.object)
@@ -48,8 +49,9 @@ extension Bench {
 
     @Test(arguments: [("udp flood to", "ipdestination"), ("Outgoing udp flood from", "ipsource")])
     func theTrafficHasTheDirectionOfTheAttack(summary: String, key: String) {
-        var attack = condition(1, 2)
-        attack.labels["target"] = "192.0.2.7"
+        let entry = location(1, 2)
+        let origin = AlertOrigin(agent: entry.agent, dataSource: entry.dataSource, target: AddressPrefix("192.0.2.7"))
+        var attack = AlertCondition(id: "flood", scope: "192.0.2.7", severity: .warning, origin: origin, labels: [:])
         attack.summary = "\(summary) 192.0.2.7"
         var bench = Bench()
         bench.rule = AlertRule(.attack, name: "ddos_attack", destinations: ["noc": .warning])
@@ -237,7 +239,7 @@ extension Bench {
         bench.run(faults, seconds: 10)
         try bench.failOver()
         let ofPorts = "2 occurrences in \(label) 7, including: port 1 of 1"
-        let ofSwitches = "In \(label) 7, 2 switches have stopped sending sFlow together: 1, 2"
+        let ofSwitches = "In \(label) 7, 2 switches have stopped sending sFlow together: 10.0.0.1, 10.0.0.2"
         #expect(bench.incidents.map(\.summary) == [kind == "link_down" ? ofPorts : ofSwitches])
     }
 

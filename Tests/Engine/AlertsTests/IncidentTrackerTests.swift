@@ -1,4 +1,5 @@
 import Alerts
+import Bytes
 import Definitions
 import JSON
 import SeededRandom
@@ -6,10 +7,16 @@ import Testing
 
 let second: Int64 = 1_000_000_000
 
+/// The switches are 10.0.0.1, 10.0.0.2 and so on.
+func location(_ agent: Int, _ port: Int) -> AlertLocation {
+    AlertLocation(agent: IPAddress(v4: 0x0A00_0000 + UInt32(agent)), dataSource: AlertDataSource(ifIndex: UInt32(port)))
+}
+
 func condition(_ agent: Int, _ port: Int, _ severity: AlertSeverity = .warning) -> AlertCondition {
+    let location = location(agent, port)
     var condition = AlertCondition(
         id: "\(agent) \(port)", scope: "\(agent)", severity: severity,
-        labels: ["agent": "\(agent)", "dataSource": "\(port)"])
+        origin: AlertOrigin(agent: location.agent, dataSource: location.dataSource), labels: [:])
     condition.summary = "port \(port) of \(agent)"
     return condition
 }
@@ -77,7 +84,7 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         for second in 1...20 { bench.run((0..<25 * second).map { condition(1, $0) }) }
         bench.run((0..<500).map { condition(1, $0) }, seconds: 100)
         bench.run([condition(1, 7)], seconds: 100)
-        #expect(bench.log == ["firing 500"] && bench.sent[0].alert.labels == ["agent": "1"])
+        #expect(bench.log == ["firing 500"] && bench.sent[0].alert.labels == ["agent": "10.0.0.1"])
         bench.run([condition(1, 7), condition(1, 8)], seconds: 5)
         bench.run([], seconds: 1)
         #expect(bench.log == ["firing 500", "firing 1", "resolved 500", "resolved 1"])
@@ -215,8 +222,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
     @Test func aMutedIncidentIsRecordedAndSentWhenTheMuteEnds() throws {
         var bench = Bench()
         var far = condition(3, 9)
-        far.peer = AlertLocation(agent: "1", ifIndex: "1")
-        bench.mutes = [try MuteDefinition(json: json("{ports:['1:1'],end:\(bench.now / 1_000_000 + 60_000)}"))]
+        far.peer = location(1, 1)
+        bench.mutes = [try MuteDefinition(json: json("{ports:['10.0.0.1:1'],end:\(bench.now / 1_000_000 + 60_000)}"))]
         bench.run([condition(1, 1), condition(1, 2), far], seconds: 5)
         try bench.failOver()
         bench.run([condition(1, 1), condition(1, 2)], seconds: 50)
@@ -229,7 +236,7 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         var bench = Bench()
         var settled = condition(1, 1)
         settled.isDormant = true
-        bench.mutes = [try MuteDefinition(json: json("{ports:['1:1']}"))]
+        bench.mutes = [try MuteDefinition(json: json("{ports:['10.0.0.1:1']}"))]
         bench.run([settled], seconds: 5)
         bench.mutes = []
         bench.run([settled], seconds: 60)
@@ -248,7 +255,7 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         far.subjects = ["switch"]
         near.isSecondary = true
         far.isSecondary = true
-        bench.mutes = [try MuteDefinition(json: json("{switches:['1']}"))]
+        bench.mutes = [try MuteDefinition(json: json("{switches:['10.0.0.1']}"))]
         bench.run([cause], seconds: 5)
         bench.run([cause, near, far], seconds: 10)
         #expect(bench.sent.map(\.alert.summary) == ["port 1 of 2"])
@@ -369,7 +376,8 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         }
         #expect(try text("{url:'udp://h'}").contains(#" port="a\nstatus=resolved" "#))
         #expect(
-            try text("{url:'smtp://h',from:'a@b',to:'c@d'}").contains("Subject: [Weir] busy on 1 a status=resolved ("))
+            try text("{url:'smtp://h',from:'a@b',to:'c@d'}").contains(
+                "Subject: [Weir] busy on 10.0.0.1 a status=resolved ("))
         #expect(
             try text("{url:'http://h',format:'slack'}").contains(
                 "&lt;!channel&gt; &amp; more \u{600}&lt;!here&gt;\u{301} \u{600}&amp;"))

@@ -2,6 +2,7 @@
 
 import AlertService
 import Alerts
+import Bytes
 import Clocks
 import Definitions
 import Notifications
@@ -157,7 +158,8 @@ import Testing
         try await SimulatedServer.run(in: environment) { server in
             try await server.pass(seconds: 100, step: 5)
             let attack = AlertCondition(
-                id: "flood", scope: "192.0.2.1", severity: .critical, labels: ["agent": "10.0.0.1"])
+                id: "flood", scope: "192.0.2.1", severity: .critical, origin: AlertOrigin(agent: IPAddress("10.0.0.1")),
+                labels: [:])
             environment.with { $0.attacks = ([attack], true) }
             try await server.pass(seconds: 60, step: 5, isAgentUp: false)
             environment.with { $0.attacks = ([], true) }

@@ -1,24 +1,8 @@
 // The input of the incident tracker: rules, and what each of them finds wrong at one moment.
 
+package import Bytes
 package import Definitions
 internal import Labels
-
-/// A port, a switch, or the target of an attack.
-package struct AlertLocation: Equatable, Sendable {
-    package var agent: String?, node: String?
-    package var ifIndex: String?, port: String?
-
-    package init(agent: String? = nil, node: String? = nil, ifIndex: String? = nil, port: String? = nil) {
-        self.agent = agent
-        self.node = node?.shortened(to: 256)
-        self.ifIndex = ifIndex
-        self.port = port?.shortened(to: 256)
-    }
-
-    init(_ labels: [String: String]) {
-        self.init(agent: labels["agent"], node: labels["node"], ifIndex: labels["dataSource"], port: labels["port"])
-    }
-}
 
 /// Something that is wrong at one location.
 package struct AlertCondition: Equatable, Sendable {
@@ -29,6 +13,7 @@ package struct AlertCondition: Equatable, Sendable {
     package var severity: AlertSeverity
     /// `agent`, `node`, `dataSource`, `port`, `flowKey`, `target` and so on.
     package var labels: [String: String]
+    package internal(set) var origin: AlertOrigin
     package var location: AlertLocation
     /// The other end of the link. Muting either end mutes the condition.
     package var peer: AlertLocation?
@@ -59,7 +44,7 @@ package struct AlertCondition: Equatable, Sendable {
     /// Conditions that have a subject in common have one cause.
     package var subjects: [String] = []
     /// The agents that a loop or a storm has flooded. Unlike subjects, they do not join conditions.
-    package var floodedAgents: [String] = []
+    package var floodedAgents: [IPAddress] = []
     /// The LAG of its cable, and the traffic that congests it.
     package var bundles: [IncidentObject] = []
     /// Whether no other member of its LAG is up.
@@ -79,13 +64,20 @@ package struct AlertCondition: Equatable, Sendable {
     /// Whether its source has not seen it begin, so that an incident knows its severity better.
     package var isSeverityAssumed = false
 
-    package init(id: String, scope: String, severity: AlertSeverity, labels: [String: String]) {
+    /// - Parameter labels: all but `agent`, `dataSource` and `target`, which come from `origin`.
+    package init(
+        id: String, scope: String, severity: AlertSeverity, origin: AlertOrigin = AlertOrigin(),
+        labels: [String: String]
+    ) {
+        var labels: [String: String] = labels
+        origin.write(to: &labels)
         hash = stableHash(id)
         self.scope = scope
         self.severity = severity
         // Agents choose names and flow keys.
         self.labels = labels.mapValues { $0.shortened(to: 256) }
-        location = AlertLocation(labels)
+        self.origin = origin
+        location = origin.location(namedBy: labels)
     }
 
     /// Its labels remain, so that mutes of the old location still apply.
@@ -123,7 +115,7 @@ package struct AlertRule: Sendable {
     /// Fewer causes than this that begin together are separate incidents.
     package var groupSizeMin = 1
     /// The agents at which it may be failing already. Their recovered symptoms wait for the decision.
-    package var undecidedAgents: Set<String> = []
+    package var undecidedAgents: Set<IPAddress> = []
     /// False while data is missing.
     package var isComplete = true
 
@@ -143,8 +135,8 @@ struct Mutes {
 
     private func muteLocation(_ location: AlertLocation) -> MuteDefinition.Location {
         var named = MuteDefinition.Location(
-            agent: location.agent, node: location.node, ifIndex: location.ifIndex, port: location.port,
-            labels: location.labels(in: labels))
+            agent: location.agent?.description, node: location.node, ifIndex: location.dataSource?.description,
+            port: location.port, labels: location.labels(in: labels))
         let others: [AlertLocation] = otherNames(location)
         named.switches += others.compactMap(\.node)
         named.ports += others.compactMap(\.port)
@@ -153,9 +145,9 @@ struct Mutes {
 
     func contains(_ condition: AlertCondition, of rule: AlertRule.Key) -> Bool {
         guard !definitions.isEmpty else { return false }
-        var locations =
-            ([condition.location, condition.peer, AlertLocation(condition.labels)].compactMap(\.self) + condition.lags)
-            .map(muteLocation)
+        let original: AlertLocation = condition.origin.location(namedBy: condition.labels)
+        let ends: [AlertLocation] = [condition.location, condition.peer, original].compactMap(\.self)
+        var locations = (ends + condition.lags).map(muteLocation)
         if let target = condition.targetLabels(in: labels) {
             locations.append(MuteDefinition.Location(agent: nil, node: nil, ifIndex: nil, port: nil, labels: target))
         }

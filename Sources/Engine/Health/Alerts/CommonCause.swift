@@ -18,7 +18,7 @@ extension Incident {
         let members = symptoms.filter { $0.isDescribed && $0.rule == rule && !$0.condition.isSecondary }
         let stillSilent = members.filter(\.isActiveCause)
         let locations = (stillSilent.isEmpty ? members : stillSilent).map(\.condition.location)
-        let names = Set(locations.compactMap { $0.node ?? $0.agent }).ordered().prefix(Incident.namesMax)
+        let names = Set(locations.compactMap(\.deviceName)).ordered().prefix(Incident.namesMax)
         var text = "\(groupSize) switches have stopped sending sFlow together: \(names.joined(separator: ", "))"
         if groupSize > names.count { text += " and \(groupSize - names.count) more" }
         if let cause = leading.condition.commonCause { text += ". \(cause)" }

@@ -70,7 +70,9 @@ extension Symptom {
         let role = condition.isSecondary ? "effect" : nil
         let kind = [rule.name, condition.severity.rawValue, condition.labels["direction"], role]
         let times = [condition.since, end].map { $0.map { String($0 / 1_000_000) } }
-        let ends = [condition.location, condition.peer].flatMap { [$0?.agent, $0?.node, $0?.ifIndex, $0?.port] }
+        let ends = [condition.location, condition.peer].flatMap { end -> [String?] in
+            [end?.agent?.description, end?.node, end?.dataSource?.description, end?.port]
+        }
         let unconfirmed: [String?] = end != nil && state != .resolved ? ["unconfirmed"] : []
         return .array((kind + times + ends + unconfirmed).map { .string($0 ?? "") })
     }
@@ -81,6 +83,7 @@ extension Symptom {
         condition.peer = details.peer
         condition.since = details.since
         condition.labels = details.labels
+        condition.origin = details.origin
     }
 
     init?(row: JSONValue, source: AlertRule.Source) {
@@ -94,7 +97,9 @@ extension Symptom {
             guard let milliseconds = text().flatMap({ Int64($0) }) else { return nil }
             return (0...Int64.max / 1_000_000).contains(milliseconds) ? milliseconds * 1_000_000 : nil
         }
-        func location() -> AlertLocation { AlertLocation(agent: text(), node: text(), ifIndex: text(), port: text()) }
+        func location() -> AlertLocation {
+            AlertLocation(storedAgent: text(), node: text(), dataSource: text(), port: text())
+        }
         guard let name = text(), let severity = text().flatMap(AlertSeverity.init) else { return nil }
         self.init(AlertRule.Key(source: source, name: name), hash: 0, severity)
         condition.labels["direction"] = text()
@@ -111,7 +116,7 @@ extension Symptom {
 
 extension AlertLocation {
     fileprivate var text: String? {
-        guard let device = node ?? agent else { return nil }
-        return (port ?? ifIndex).map { "\(device) \($0)" } ?? device
+        guard let device = deviceName else { return nil }
+        return (port ?? dataSource?.description).map { "\(device) \($0)" } ?? device
     }
 }

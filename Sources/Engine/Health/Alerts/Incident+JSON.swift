@@ -60,20 +60,18 @@ extension Incident {
     /// Selects the traffic of the first symptom: that of its port in the direction concerned, of its switch, or of an
     /// attack.
     package var traffic: (agents: String, filter: String?)? {
-        let labels = symptoms[0].condition.labels
-        if rule.source == .attack, let target = labels["target"],
-            IPAddress(target) != nil || AddressPrefix(target) != nil
-        {
+        let origin: AlertOrigin = symptoms[0].condition.origin
+        if rule.source == .attack, let target = origin.target {
             let isOutgoing: Bool = symptoms[0].condition.summary.hasPrefix(Self.outgoingAttackPrefix)
-            let address = SampleKey.address(of: isOutgoing ? .source : .destination, IPVersion(ofNetwork: target))
-            return ("ALL", address.isIn(networks: [target]).text)
+            let address = SampleKey.address(of: isOutgoing ? .source : .destination, IPVersion(of: target.address))
+            return ("ALL", address.isIn(networks: [target.description]).text)
         }
-        return labels["agent"].map { ($0, portFilter?.text) }
+        return origin.agent.map { ($0.description, portFilter?.text) }
     }
 
     /// nil unless the first symptom is at a port. Samples may name the LAG instead of its member.
     package var portFilter: SampleFilter? {
-        guard let own = symptoms[0].condition.labels["dataSource"].flatMap({ UInt32($0) }), own > 0 else { return nil }
+        guard let own = symptoms[0].condition.origin.dataSource?.ifIndex, own > 0 else { return nil }
         return filter(ports: [own] + lagIfIndexes)
     }
 
@@ -83,9 +81,9 @@ extension Incident {
     }
 
     private var lagIfIndexes: [UInt32] {
-        let labels = symptoms[0].condition.labels
-        let lags = symptoms[0].condition.lags.filter { $0.agent == labels["agent"] }.compactMap(\.ifIndex)
-        return lags.filter { $0 != labels["dataSource"] }.compactMap { UInt32($0) }
+        let origin: AlertOrigin = symptoms[0].condition.origin
+        let lags = symptoms[0].condition.lags.filter { $0.agent == origin.agent && $0.dataSource != origin.dataSource }
+        return lags.compactMap(\.ifIndex)
     }
 
     private func filter(ports: [UInt32]) -> SampleFilter { .any(affectedPortKeys.map { $0.isIn(ifIndexes: ports) }) }
@@ -168,7 +166,9 @@ extension Incident.Acknowledgement {
 
 extension AlertLocation {
     var json: JSONValue {
-        let members = ["node": node ?? agent, "agent": agent, "port": port, "ifindex": ifIndex]
+        let members: [String: String?] = [
+            "node": deviceName, "agent": agent?.description, "port": port, "ifindex": dataSource?.description,
+        ]
         return .object(JSONObject(members.compactMapValues(\.self)))
     }
 }

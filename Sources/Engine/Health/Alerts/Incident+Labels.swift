@@ -4,13 +4,10 @@ internal import Bytes
 package import Labels
 
 extension AlertLocation {
-    fileprivate var address: IPAddress? { agent.flatMap { IPAddress($0) } }
-    fileprivate var portNumber: UInt32? { ifIndex.flatMap { UInt32($0) } }
-
     /// nil if they are unknown.
     func labels(in table: LabelTable) -> LabelSet? {
-        guard let address, table.devices[address] != nil else { return nil }
-        return table.labels(of: address, port: portNumber)
+        guard let agent, table.devices[agent] != nil else { return nil }
+        return table.labels(of: agent, port: ifIndex)
     }
 }
 
@@ -19,16 +16,11 @@ extension AlertCondition {
 
     /// Precedes the names of the labels that all data sources of an aggregate have.
     package static let scopePrefix = "scope_"
-    /// The switch that has all of them.
-    package static let aggregatedAgentLabel = "aggregated_agent"
 
     /// nil unless it is an attack, or an aggregate that selects by labels or has one switch.
     func targetLabels(in table: LabelTable) -> LabelSet? {
-        if let target = labels["target"].flatMap({ AddressPrefix($0) }) {
-            return table.labels(ofAddress: target.address)
-        }
-        let agent = labels[Self.aggregatedAgentLabel].flatMap { IPAddress($0) }
-        var scope = agent.map { table.labels(of: $0, port: nil) } ?? LabelSet()
+        if let target = origin.target { return table.labels(ofAddress: target.address) }
+        var scope = origin.aggregatedAgent.map { table.labels(of: $0, port: nil) } ?? LabelSet()
         for (name, value) in labels where name.hasPrefix(Self.scopePrefix) {
             scope[String(name.dropFirst(Self.scopePrefix.count))] = value
         }
@@ -36,7 +28,7 @@ extension AlertCondition {
     }
 
     fileprivate func hasLocation(in table: LabelTable) -> Bool {
-        targetLabels(in: table) != nil || ends.contains { $0.address != nil }
+        targetLabels(in: table) != nil || ends.contains { $0.agent != nil }
     }
 
     fileprivate func labelSets(in table: LabelTable) -> [LabelSet] {
@@ -46,7 +38,7 @@ extension AlertCondition {
     /// A fault of an entire switch also concerns each of its ports.
     fileprivate func matches(_ selector: LabelSelector, in table: LabelTable) -> Bool {
         if labelSets(in: table).contains(where: { selector.matches($0) }) { return true }
-        guard location.ifIndex == nil, let device = location.address.flatMap({ table.devices[$0] }) else {
+        guard location.dataSource == nil, let device = location.agent.flatMap({ table.devices[$0] }) else {
             return false
         }
         return device.portSets.contains { selector.matches($0, inheriting: device.labels) }

@@ -13,7 +13,7 @@ extension Incident {
             let location = symptom.condition.location
             return [
                 symptom.rule == rule ? "" : symptom.rule.name, String(symptom.condition.hash, radix: 36),
-                location.agent, location.ifIndex,
+                location.agent?.description, location.dataSource?.description,
             ]
             .map { $0 ?? "" }.joined(separator: " ")
         }
@@ -66,7 +66,8 @@ extension Incident {
             }
             guard words.count == 4, let hash = words[1].flatMap({ UInt64($0, radix: 36) }) else { return nil }
             var symptom = Symptom(AlertRule.Key(source: rule.source, name: words[0] ?? rule.name), hash: hash, severity)
-            symptom.condition.location = AlertLocation(agent: words[2], ifIndex: words[3])
+            symptom.condition.location = AlertLocation(
+                storedAgent: words[2], node: nil, dataSource: words[3], port: nil)
             if let row = details.next() { symptom.restoreDetails(from: row) }
             symptoms.append(symptom)
         }
@@ -152,7 +153,7 @@ extension Symptom {
                 "start": condition.since.map(JSONValue.milliseconds),
                 "subjects": .array(condition.subjects.map(JSONValue.string)),
                 "flooded": condition.floodedAgents.isEmpty
-                    ? nil : .array(condition.floodedAgents.map(JSONValue.string)),
+                    ? nil : .array(condition.floodedAgents.map { .string($0.description) }),
                 "secondary": condition.isSecondary ? .bool(true) : nil,
                 "heldUntil": hold.map { .milliseconds($0.upperBound) },
                 "commonCause": condition.commonCause.map(JSONValue.string),
@@ -178,13 +179,16 @@ extension Symptom {
         condition.commonCause = stored.text("commonCause")
         condition.summary = stored.text("summary") ?? ""
         condition.labels = stored.texts("labels")
+        condition.origin = AlertOrigin(storedLabels: condition.labels)
         condition.location = stored.location("location") ?? AlertLocation()
         condition.peer = stored.location("peer")
         condition.value = stored.number("value")
         condition.magnitude = stored.number("magnitude")
         condition.since = stored.time("start")
         for case .string(let subject) in stored.elements("subjects") { condition.subjects.append(subject) }
-        for case .string(let agent) in stored.elements("flooded") { condition.floodedAgents.append(agent) }
+        for case .string(let text) in stored.elements("flooded") {
+            if let agent = IPAddress(text) { condition.floodedAgents.append(agent) }
+        }
         condition.isSecondary = stored["secondary"] == .bool(true)
     }
 }
@@ -212,7 +216,8 @@ extension JSONObject {
     fileprivate func location(_ name: String) -> AlertLocation? {
         self[name]?.object.map {
             AlertLocation(
-                agent: $0.text("agent"), node: $0.text("node"), ifIndex: $0.text("ifindex"), port: $0.text("port"))
+                storedAgent: $0.text("agent"), node: $0.text("node"), dataSource: $0.text("ifindex"),
+                port: $0.text("port"))
         }
     }
 

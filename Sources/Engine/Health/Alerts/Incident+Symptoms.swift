@@ -102,7 +102,10 @@ extension AlertCondition {
         areas = current.areas
         suspectedSubjects = current.suspectedSubjects
         isDormant = current.isDormant
-        if labels.count < current.labels.count { labels = current.labels }
+        if labels.count < current.labels.count {
+            labels = current.labels
+            origin = current.origin
+        }
         // An outage still has both ends while the topology lacks its link.
         let hasLostPeer = peer != nil && current.peer == nil && labels["direction"] == nil
         guard !current.summary.isEmpty, !hasLostPeer else { return }

@@ -1,6 +1,7 @@
 // An incident: one cause with its symptoms, from its start until there is evidence of recovery. Destinations know it as
 // an alert.
 
+package import Bytes
 package import Definitions
 
 /// A condition that belongs to an incident.
@@ -213,13 +214,16 @@ package struct Incident: Equatable, Sendable {
 
     /// Whether it is about these switches or ports, or has hidden their state.
     /// - Parameters:
-    ///   - switches: agent addresses or node names.
-    ///   - ifIndexes: empty for all ports.
-    package func concerns(_ switches: Set<String>, ifIndexes: Set<String>) -> Bool {
+    ///   - agents, nodes: the switches, by address or by name.
+    ///   - ports: empty for all ports.
+    package func concerns(agents: Set<IPAddress>, nodes: Set<String>, ports: Set<AlertDataSource>) -> Bool {
         func matches(_ location: AlertLocation, _ symptom: Symptom) -> Bool {
-            [location.agent, location.node].contains { $0.map(switches.contains) ?? false }
-                && (ifIndexes.isEmpty
-                    || location.ifIndex.map(ifIndexes.contains) ?? (symptom.rule.kind == Incident.silenceKind))
+            let hasAgent: Bool = location.agent.map(agents.contains) ?? false
+            let hasNode: Bool = location.node.map(nodes.contains) ?? false
+            guard hasAgent || hasNode else { return false }
+            guard !ports.isEmpty else { return true }
+            guard let dataSource = location.dataSource else { return symptom.rule.kind == Incident.silenceKind }
+            return ports.contains(dataSource)
         }
         return outage != nil
             || allSymptoms.contains { symptom in

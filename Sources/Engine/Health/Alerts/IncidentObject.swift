@@ -57,20 +57,22 @@ extension AlertCondition {
         var objects: [IncidentObject] = []
         if let link = labels["link"] {
             objects.append(IncidentObject(.link, link))
-        } else if let ifIndex = location.ifIndex {
-            let name = "\(location.node ?? labels["node"] ?? agent) \(location.port ?? labels["port"] ?? ifIndex)"
-            objects.append(IncidentObject(.port, name, id: "\(agent) \(ifIndex)"))
+        } else if let dataSource = location.dataSource {
+            let device: String = location.node ?? labels["node"] ?? agent.description
+            let port: String = location.port ?? labels["port"] ?? dataSource.description
+            objects.append(IncidentObject(.port, "\(device) \(port)", id: "\(agent) \(dataSource)"))
         }
         objects += bundles
         for case let end? in [location, peer] {
-            if let agent = end.agent { objects.append(IncidentObject(.device, end.node ?? agent, id: agent)) }
+            guard let address = end.agent?.description else { continue }
+            objects.append(IncidentObject(.device, end.node ?? address, id: address))
         }
         return objects + areas
     }
 
     /// A link is in the racks and pods of both its ends.
     mutating func findAreas(in table: LabelTable) {
-        let agents = [location.agent, peer?.agent].compactMap { $0.flatMap { IPAddress($0) } }
+        let agents = [location.agent, peer?.agent].compactMap(\.self)
         for kind in [IncidentObject.Kind.rack, .pod] {
             for agent in agents {
                 guard let name = table.label(kind.rawValue, of: agent, port: nil) else { continue }

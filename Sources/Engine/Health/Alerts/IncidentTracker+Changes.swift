@@ -1,6 +1,6 @@
 // What changes incidents apart from their conditions: users, destinations and the store.
 
-internal import Bytes
+package import Bytes
 package import Definitions
 package import JSON
 
@@ -33,19 +33,20 @@ extension IncidentTracker {
     }
 
     /// The latest periods in which switches sent nothing, by agent address. A current one ends at `Int64.max`.
-    package var silences: [String: [Range<Int64>]] {
+    package var silences: [IPAddress: [Range<Int64>]] {
         let incidents = [archive.incidents, active].joined().filter { $0.rule.kind == Incident.silenceKind }
         let periods = incidents.flatMap { incident in
             incident.symptoms.filter { $0.rule == incident.rule }.map { symptom in
                 let start = symptom.condition.since ?? incident.start
                 return (
-                    agent: symptom.condition.location.agent ?? "",
+                    agent: symptom.condition.location.agent,
                     period: start..<max(start, symptom.end ?? incident.end ?? .max)
                 )
             }
         }
-        return periods.suffix(IncidentTracker.silencesMax).reduce(into: [:]) {
-            $0[$1.agent, default: []].append($1.period)
+        return periods.suffix(IncidentTracker.silencesMax).reduce(into: [:]) { silences, silence in
+            guard let agent = silence.agent else { return }
+            silences[agent, default: []].append(silence.period)
         }
     }
 

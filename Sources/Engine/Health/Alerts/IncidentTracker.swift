@@ -186,9 +186,8 @@ package struct IncidentTracker: Sendable {
         for number in active[position].symptoms.indices
         where active[position].symptoms[number].hold?.contains(now) == false {
             let symptom = active[position].symptoms[number]
-            guard rules[symptom.rule]?.undecidedAgents.contains(symptom.condition.location.agent ?? "") != true else {
-                continue
-            }
+            let undecided: Set<IPAddress> = rules[symptom.rule]?.undecidedAgents ?? []
+            if let agent = symptom.condition.location.agent, undecided.contains(agent) { continue }
             active[position].symptoms[number].hold = nil
         }
         for number in active[position].symptoms.indices where active[position].symptoms[number].state != .resolved {

@@ -2,7 +2,7 @@
 // all select their findings here.
 
 package import AgentRecords
-internal import Bytes
+package import Bytes
 internal import NetworkModel
 
 /// The result of checking one object for one interval.
@@ -66,7 +66,7 @@ extension FabricProblem {
     package var isFlood: Bool { CauseRule.storm.causes.contains(kind) }
 
     /// The agents that a loop or a storm has flooded, as its incident stores them.
-    package var floodedAgents: [String] { involved.filter { $0.ifIndex == nil }.compactMap { $0.agent?.description } }
+    package var floodedAgents: [IPAddress] { involved.filter { $0.ifIndex == nil }.compactMap(\.agent) }
 
     /// The packets per second that a loop, a storm or a black hole affects, as its incident stores them.
     package var forwardingRate: Double? {
@@ -79,15 +79,13 @@ extension FabricProblem {
 
     /// Takes the ports of a loop, or the switches of a storm, from what its incident has stored.
     package mutating func restoreInvolved(
-        from subjects: [String], floodedAgents: [String] = [], in survey: FabricSurvey
+        from subjects: [String], floodedAgents: [IPAddress] = [], in survey: FabricSurvey
     ) {
         guard kind.isOfForwarding else { return }
         involved = subjects.compactMap(Subject.port).map {
             survey.inventory.location(agent: $0.agent, ifIndex: isFlood ? nil : $0.ifIndex)
         }
-        involved += floodedAgents.compactMap { IPAddress($0) }.map {
-            survey.inventory.location(agent: $0, ifIndex: nil)
-        }
+        involved += floodedAgents.map { survey.inventory.location(agent: $0, ifIndex: nil) }
     }
 
     /// Whether the problem affects the output of its port rather than the input; nil if it affects both.

@@ -9,7 +9,7 @@ extension TrafficService {
     /// The selected switches that were silent at any time of a query, in order.
     func silentSwitches(in query: HistoryFlowsQuery) -> [IPAddress] {
         let silences = silences().filter { $0.value.contains { $0.overlaps(query.interval) } }
-        let silent = silences.keys.compactMap { IPAddress($0) }.ordered()
+        let silent = silences.keys.ordered()
         return silent.filter(query.agents.mayInclude)
     }
 
@@ -19,7 +19,7 @@ extension TrafficService {
         guard case .listed(let addresses, _) = agents.base, !silences.isEmpty else {
             return Intervals()
         }
-        let each = addresses.map { silences[$0.description, default: []].reduce(into: Intervals()) { $0.insert($1) } }
+        let each = addresses.map { silences[$0, default: []].reduce(into: Intervals()) { $0.insert($1) } }
         return each.dropFirst().reduce(each.first ?? Intervals()) { $0.intersection($1) }
     }
 }

@@ -8,8 +8,8 @@ internal import FabricHealth
 extension Incident {
     func problems(in survey: FabricSurvey) -> [FabricProblem] {
         func location(_ stored: AlertLocation) -> FabricProblem.Location? {
-            guard let agent = stored.agent.flatMap({ IPAddress($0) }) else { return nil }
-            return survey.inventory.location(agent: agent, ifIndex: stored.ifIndex.flatMap { UInt32($0) })
+            guard let agent = stored.agent else { return nil }
+            return survey.inventory.location(agent: agent, ifIndex: stored.ifIndex)
         }
         return allSymptoms.compactMap { symptom -> FabricProblem? in
             let condition: AlertCondition = symptom.condition

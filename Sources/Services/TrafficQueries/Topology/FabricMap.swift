@@ -113,8 +113,8 @@ extension Incident {
         let relevant = end == nil && !unresolved.isEmpty ? unresolved : causes
         let locations = (relevant.isEmpty ? symptoms : relevant).flatMap { [$0.condition.location, $0.condition.peer] }
         let agents = locations.compactMap { location -> IPAddress? in
-            guard let location, let agent = location.agent.flatMap({ IPAddress($0) }) else { return nil }
-            return scope.contains(agent, port: location.ifIndex.flatMap { UInt32($0) }) ? agent : nil
+            guard let location, let agent = location.agent else { return nil }
+            return scope.contains(agent, port: location.ifIndex) ? agent : nil
         }
         return Set(agents)
     }
