@@ -1,4 +1,4 @@
-"""Compiles and runs the load generators in Tests/Load."""
+"""Compiles and runs the load generators in Tests/Tools/Load."""
 
 import subprocess
 
