@@ -82,7 +82,7 @@ struct PathJudge {
         if mayFollowMiddlebox(hop, entry) || mayBeOtherTenant(hop, entry) { return .probablyRepeated }
         let isAtDestination = port.isReceiver && !traits[entry.port].isReceiver
         if port.isInner || isAtDestination { return verdict(atInnerPort: hop, after: entry) }
-        let hasReturned = hop.flows.isMatched && !traffic.doubledHairpins.contains(hop.port)
+        let hasReturned = hop.flows.isMatched && traffic.ports[hop.port].duplicates != .hairpins
         if let verdict = entryPorts[hop.port], !hasReturned { return verdict }
         let hasSameFrames = hasReturned && hop.sharesMACPair
         if !hasSameFrames, let peerVerdict { return peerVerdict }

@@ -50,7 +50,7 @@ struct RareHosts {
 
     private mutating func findBridges() {
         var macCounts: [Int] = []
-        for portClass in traffic.portClasses where !traffic.repeatsIngress[portClass.port] {
+        for portClass in traffic.portClasses where !traffic.ports[portClass.port].repeatsIngress {
             let agent = traffic.ports[portClass.port].agent
             packetsOfAgent[agent].all += portClass.volume.packets
             guard portClass.trafficClass.origin == .attached else { continue }

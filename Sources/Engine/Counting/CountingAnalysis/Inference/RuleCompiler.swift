@@ -38,7 +38,7 @@ struct RuleCompiler {
         rules.hasAddressTranslation = inference.translation.exits != nil
         rules.localNetworks = traffic.localNetworks
         rules.foreignSubnets = traffic.foreignSubnets
-        for port in traffic.doubledHairpins.ordered().map({ traffic.ports[$0] }) {
+        for port in traffic.ports where port.duplicates == .hairpins {
             rules.doubledHairpins[traffic.agents[port.agent], default: []].append(port.ingressPort.port)
         }
         let byPortClass = portClassVerdicts(verdicts, isFrequent: isFrequent)
@@ -83,7 +83,7 @@ struct RuleCompiler {
             if !isFrequent[index] { rare[observation.portClass].add(verdicts[index], packets: packets) }
         }
         return traffic.portClasses.indices.map { index in
-            if traffic.repeatsIngress[traffic.portClasses[index].port] { return .repeated }
+            if traffic.ports[traffic.portClasses[index].port].repeatsIngress { return .repeated }
             return rare[index].packets > 0 ? rare[index].verdict : all[index].verdict
         }
     }
@@ -104,8 +104,8 @@ struct RuleCompiler {
     /// Excludes the egress samples of forwarded packets at the agents that also sample all those packets on ingress.
     private mutating func addAgentRules() {
         var repeatsAll: [Int: Bool] = [:]
-        for (index, port) in traffic.ports.enumerated() where port.ingressPort.sampling == .forwarded {
-            repeatsAll[port.agent] = traffic.repeatsIngress[index] && repeatsAll[port.agent] ?? true
+        for port in traffic.ports where port.ingressPort.sampling == .forwarded {
+            repeatsAll[port.agent] = port.repeatsIngress && repeatsAll[port.agent, default: true]
         }
         for portClass in traffic.portClasses where portClass.trafficClass.sampling == .forwarded {
             let agent = traffic.ports[portClass.port].agent
