@@ -6,7 +6,7 @@ internal import Vectors
 struct EntryColumns {
     struct AgentRun: BitwiseCopyable {
         let address: IPAddress
-        fileprivate let start: Int, end: Int
+        let start: Int, end: Int
 
         var entries: Range<Int> { start..<end }
     }

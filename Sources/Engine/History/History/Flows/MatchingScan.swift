@@ -94,7 +94,7 @@ package final class MatchingScan {
 extension HitBatch {
     /// - Parameter hits: nil for all.
     fileprivate func forEachSample(_ hits: Vector?, _ codes: ValueCodes, _ body: (MatchingSample) -> Void) {
-        let rows: (keys: [RowKey], ofHit: Vector) = keys.rows(at: Array(keys.columns.indices), codes)
+        let rowKeys = RowKeys(of: keys, at: Array(keys.columns.indices), codes)
         var previous: Int?
         for hit in (hits ?? Vector(indicesBelow: count)).lazy.map(Int.init) {
             let source: SampleSource = sources[hit]
@@ -106,7 +106,7 @@ extension HitBatch {
                     arrival: datagrams.arrivals[datagram], weight: Int(datagrams.weights[datagram]),
                     beginsDatagram: exchange(&previous, with: datagram) != datagram, source: source.dataSource,
                     isIngress: source.isIngress, input: source.input, output: source.output,
-                    samplingRate: scales[hit], packet: packets.identity(hit), key: rows.keys[Int(rows.ofHit[hit])]))
+                    samplingRate: scales[hit], packet: packets.identity(hit), key: rowKeys[hit: hit]))
         }
     }
 }
