@@ -7,6 +7,8 @@ import time
 import pytest
 from weirtest import ROOT, Answer, check, equal, weir
 from weirtest.equivalence.differences import differing_lines
+from weirtest.equivalence.headers import WeirHeaders
+from weirtest.equivalence.templates import Request
 
 # They need a BGP session, or what the capture lacks: a GPU job or an attack.
 # An assigned name takes effect in the background, so two runs would differ.
@@ -65,3 +67,20 @@ def test_what_counts_as_a_difference():
     check("the order of rows", differs("/history/flows/ALL/csv", "a\nb", "b\na"))
     check("not that of samples", not differs("/history/samples/ALL/csv", "a\nb", "b\na"))
     check("a repeated sample", differs("/history/samples/ALL/csv", "a\nb", "a\na\nb"))
+
+
+def test_headers_of_only_one_program():
+    headers = WeirHeaders()
+
+    def differs(old, new):
+        responses = headers.with_common(Request("/a"), Answer(200, old, b""), Answer(200, new, b""))
+        return bool(differing_lines("/a", *responses, time.time()))
+
+    check("a value that both send", differs({"weir-shards": "16/16"}, {"weir-shards": "7/16"}))
+    check("a standard header", differs({}, {"warning": "299 weir"}))
+    check("the others are listed separately", not differs({"weir-count": "1"}, {"weir-shards": "1/1", "weir-a": "b"}))
+    equal(
+        "only an unknown one counts as added",
+        [(header.name, header.side, header.is_added) for header in headers.unmatched()],
+        [("weir-a", "new", True), ("weir-count", "old", False), ("weir-shards", "new", False)],
+    )

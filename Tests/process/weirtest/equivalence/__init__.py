@@ -34,23 +34,17 @@ LIMIT_PREFIX = "max"
 def compare(pair: Pair, coverage: Coverage) -> None:
     """Records the differences in `pair`."""
     coverage.expect(pair.routes)
-    templates = sections()
+    templates = sections("requests.txt")
     subjects = discovered_subjects(pair)
-    _send_all(pair, templates["before"] + templates["changes"], subjects)
+    pair.send_all(templates["before"] + templates["changes"], subjects)
     subjects |= topology_subjects(pair)
-    _send_all(pair, templates["before"] + templates["after"], subjects)
+    pair.send_all(templates["before"] + templates["after"], subjects)
     for route in pair.routes.without_path_parameters():
         pair.send(Request(route))
     for route, base in _bases(pair, templates["bases"], subjects).items():
         for variant in _variants(base, pair.routes.parameters.get(route, [])):
             pair.send(variant)
     coverage.record(pair.accepted)
-
-
-def _send_all(pair: Pair, templates: list[str], subjects: Subjects) -> None:
-    for template in templates:
-        for request in expanded(template, subjects):
-            pair.send(request)
 
 
 def _bases(pair: Pair, templates: list[str], subjects: Subjects) -> dict[str, Request]:

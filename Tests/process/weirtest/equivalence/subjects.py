@@ -3,7 +3,9 @@
 from collections.abc import Iterable
 from typing import Any
 
+from .. import Refused
 from .pair import Pair
+from .simulation import CHANGE_SECOND, DURATION_SECONDS, epoch_ms
 from .templates import Subjects
 
 
@@ -44,6 +46,22 @@ def topology_subjects(pair: Pair) -> Subjects:
     ]
     nodes = list(pair.json("/topology/nodes/json"))
     return {"link": _spread(links, 2), "nodes": [{"first": nodes[0], "last": nodes[-1]}] if nodes else []}
+
+
+def scenario_subjects(pair: Pair) -> Subjects:
+    """The kinds and members that scenarios.txt can name."""
+    periods = (20, CHANGE_SECOND - 10), (CHANGE_SECOND + 20, DURATION_SECONDS - 10), (60, DURATION_SECONDS - 60)
+    before, after, across = ({"from": epoch_ms(start), "to": epoch_ms(end)} for start, end in periods)
+    top = _top_rows(pair, source="ipsource", destination="ipdestination")[:1]
+    if not top:
+        raise Refused("the history of the old program has no traffic")
+    return {
+        "period": [before, after, across],
+        "before": [before],
+        "top": top,
+        "port": _top_rows(pair, agent="agent", ifindex="inputifindex")[:1],
+        "job": _members(pair.json("/jobs/json").get("jobs", []), "id")[:1],
+    }
 
 
 def _conversations(pair: Pair) -> list[dict[str, str]]:

@@ -1,4 +1,4 @@
-"""Turns the lines of requests.txt into requests. That file describes its format."""
+"""Turns the lines of requests.txt and scenarios.txt into requests. The former describes their format."""
 
 import itertools
 import json
@@ -9,9 +9,9 @@ import urllib.parse
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-TEMPLATES = pathlib.Path(__file__).with_name("requests.txt")
 METHODS = {"PUT", "POST", "DELETE"}
 PLACEHOLDER = re.compile(r"<(\w+)\.(\w+)>")
+HEADER = re.compile(r"(Weir-[\w-]+):(.*)")
 ALTERNATIVES = re.compile(r"<([^<>]*\|[^<>]*)>")
 
 # By kind, such as `port`, the subjects that a capture has. Each has members, such as `agent` and `ifindex`.
@@ -23,6 +23,7 @@ class Request(NamedTuple):
     query: tuple[tuple[str, str], ...] = ()
     method: str = "GET"
     body: str | None = None
+    headers: tuple[tuple[str, str], ...] = ()
 
     @property
     def target(self) -> str:
@@ -33,12 +34,13 @@ class Request(NamedTuple):
         return self._replace(query=tuple((dict(self.query) | {name: value}).items()))
 
     def __str__(self) -> str:
-        return " ".join(filter(None, [self.method, self.target, self.body]))
+        headers = [f"{name}:{value}" for name, value in self.headers]
+        return " ".join(filter(None, [self.method, self.target, *headers, self.body]))
 
 
-def sections() -> dict[str, list[str]]:
+def sections(file_name: str) -> dict[str, list[str]]:
     templates: dict[str, list[str]] = {}
-    for line in TEMPLATES.read_text().replace("\\\n", "").splitlines():
+    for line in pathlib.Path(__file__).with_name(file_name).read_text().replace("\\\n", "").splitlines():
         if line.startswith("["):
             section = templates.setdefault(line.strip("[]"), [])
         elif line and not line.startswith("#"):
@@ -70,5 +72,6 @@ def _request(words: list[str], chosen: dict[str, dict[str, str]]) -> Request:
     method = words.pop(0) if words[0] in METHODS else "GET"
     body = filled(words.pop(), lambda value: json.dumps(value)[1:-1]) if words[-1].startswith("{") else None
     path = filled(words[0], lambda value: urllib.parse.quote(value, safe=":"))
-    parameters = (word.split("=", 1) for word in words[1:])
-    return Request(path, tuple((name, filled(value)) for name, value in parameters), method, body)
+    headers = tuple((header[1], header[2]) for header in map(HEADER.fullmatch, words[1:]) if header)
+    parameters = (word.split("=", 1) for word in words[1:] if not HEADER.fullmatch(word))
+    return Request(path, tuple((name, filled(value)) for name, value in parameters), method, body, headers)
