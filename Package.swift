@@ -314,11 +314,11 @@ let package = Package(
         module(
             "Services/TrafficQueries",
             [
-                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Billing", "Bytes", "Clocks",
-                "CountingAnalysis", "CountingScans", "Definitions", "EventLogs", "FabricHealth", "FlowLanguage", "History",
-                "HostLocation", "HostScans", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology",
-                "OutboundHTTP", "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "ResponseCodes", "SFlow", "ShardEngine",
-                "Supervision",
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Alerts", "BGP", "Billing", "Bytes", "Clocks", "CountingAnalysis",
+                "CountingScans", "Definitions", "EventLogs", "FabricHealth", "Facts", "FlowLanguage", "History", "HostLocation",
+                "HostScans", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel", "NetworkTopology", "OutboundHTTP",
+                "PacketCounting", "Queries", "QueryDistribution", "QueryScope", "RecordStorage", "ResponseCodes", "SFlow", "ShardEngine",
+                "Supervision", "Workloads", "WorkloadService",
             ], common + requests),
         module(
             "Services/ClusterLeadership",
@@ -377,20 +377,23 @@ let package = Package(
             common + requests,
             exclude: ["JavaScript"]),
 
-        module("API/HTTPRouter", ["Bytes", "JSON", "Labels", "ResponseCodes", "Transport", nioCore, logging], common + requests),
+        module(
+            "API/HTTPRouter",
+            ["Bytes", "JSON", "Labels", "QueryScope", "ResponseCodes", "Transport", nioCore, logging], common + requests),
         module(
             "API/APISupport",
             [
                 "ActiveDefinitions", "AgentRecords", "Bytes", "DataFiles", "Definitions", "ExactStatistics", "Facts", "FlowLanguage",
                 "History", "HTTPRouter", "JSON", "Labels", "Membership", "MetricCatalogue", "Monitors", "NetworkModel", "Queries",
-                "QueryDistribution", "QueryScope", "ResponseCodes", "ShardEngine", "Supervision", "Timestamps", "TrafficQueries", "Transport", nioCore,
+                "QueryDistribution", "QueryScope", "ResponseCodes", "ShardEngine", "Supervision", "Timestamps", "TrafficQueries",
+                "Transport", nioCore,
             ], common + requests),
         module(
             "API/ServerAPI",
             [
                 "Alerts", "APISupport", "Bytes", "ClusterLeadership", "ClusterRPC", "Daemon", "Definitions", "EventLogs", "FlowExport",
-                "HTTPRouter", "Ingest", "JSON", "Membership", "NetworkModel", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow",
-                "ShardEngine", "Supervision", "Transport", nioCore, logging,
+                "HTTPRouter", "Ingest", "JSON", "Membership", "NetworkModel", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes",
+                "SFlow", "ShardEngine", "Supervision", "TrafficQueries", "Transport", nioCore, logging,
             ], common + cold),
         module(
             "API/LabelAPI",
@@ -402,8 +405,8 @@ let package = Package(
             "API/AlertAPI",
             [
                 "AgentRecords", "Alerts", "AlertService", "APISupport", "Bytes", "Definitions", "EventLogs", "HTTPRouter", "JSON", "Labels",
-                "MetricCatalogue", "NetworkModel", "Notifications", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine",
-                "TrafficQueries", "Transport",
+                "MetricCatalogue", "NetworkModel", "Notifications", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow",
+                "ShardEngine", "TrafficQueries", "Transport",
             ], common + requests),
         module(
             "API/RestAPI",
@@ -418,8 +421,8 @@ let package = Package(
                 "ActiveDefinitions", "AgentRecords", "APISupport", "BGP", "BGPSpeaker", "Bytes", "DataFiles", "Definitions", "FlowLanguage",
                 "History", "HostLocation", "HTTPRouter", "JSON", "LabelAPI", "Membership", "MetricCatalogue", "Monitors", "NetBox",
                 "NetworkModel", "NetworkTopology", "Notifications", "Packets", "Protection", "ProtectionService", "Queries",
-                "QueryDistribution", "QueryScope", "ResponseCodes", "ShardEngine", "Supervision", "TopologyImport", "TrafficQueries", "Transport",
-                "Workloads", "WorkloadService", nioCore,
+                "QueryDistribution", "QueryScope", "ResponseCodes", "ShardEngine", "Supervision", "TopologyImport", "TrafficQueries",
+                "Transport", "Workloads", "WorkloadService", nioCore,
             ], common + requests),
         module(
             "API/FabricAPI",
@@ -455,8 +458,8 @@ let package = Package(
         module(
             "API/Access",
             [
-                "Bytes", "CCrypt", "Clocks", "ClusterStore", "COpenSSL", "DataFiles", "HTTPRouter", "JSON", "RecordStorage", "ResponseCodes", "Secrets",
-                "Supervision", "Transport", nioCore, logging,
+                "Bytes", "CCrypt", "Clocks", "ClusterStore", "COpenSSL", "DataFiles", "HTTPRouter", "JSON", "RecordStorage",
+                "ResponseCodes", "Secrets", "Supervision", "Transport", nioCore, logging,
             ], common + requests),
         module("API/CPages"),
         module(
@@ -569,8 +572,8 @@ let package = Package(
             [
                 "ActiveDefinitions", "AgentRecords", "APISupport", "Bytes", "Capture", "Clocks", "ClusterLeadership", "ClusterStore",
                 "ControlAPI", "DataFiles", "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting", "FlowLanguage", "HTTPRouter",
-                "Ingest", "JSON", "MetricCatalogue", "NetworkTopology", "QueryDistribution", "QueryScope", "RestAPI", "SeededRandom",
-                "ServerAPI", "SFlow", "ShardEngine", "TrafficQueries", "Transport", "Worker", nioCore, logging,
+                "Ingest", "JSON", "MetricCatalogue", "Monitors", "NetworkTopology", "QueryDistribution", "QueryScope", "RestAPI",
+                "SeededRandom", "ServerAPI", "SFlow", "ShardEngine", "TrafficQueries", "Transport", "Worker", nioCore, logging,
             ]),
         tests(
             "Services/AlertServiceTests",
@@ -578,7 +581,8 @@ let package = Package(
                 "ActiveDefinitions", "AgentRecords", "Alerts", "AlertService", "Bytes", "Clocks", "DatagramBuilding", "Definitions",
                 "EventLogs", "FabricHealth", "FairWaiting", "FlowLanguage", "History", "Ingest", "JSON", "MetricCatalogue", "Monitors",
                 "NetworkTopology", "Notifications", "PacketBuilding", "Queries", "QueryDistribution", "QueryScope", "RecordStorage",
-                "SeededRandom", "SFlow", "ShardEngine", "SimulatedTime", "Supervision", "TrafficQueries", "Wire", "Worker", logging,
+                "SeededRandom", "SFlow", "ShardEngine", "SimulatedTime", "Supervision", "TrafficQueries", "Wire", "Worker", "Workloads",
+                logging,
             ]),
         tests(
             "Services/FlowExportTests",
@@ -619,8 +623,8 @@ let package = Package(
             [
                 "ActiveDefinitions", "AgentRecords", "AlertAPI", "APISupport", "Bytes", "Capture", "Clocks", "ControlAPI",
                 "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting", "FlowLanguage", "HTTPRouter", "Ingest", "JSON",
-                "MetricCatalogue", "Prometheus", "QueryDistribution", "QueryScope", "RestAPI", "SeededRandom", "ServerAPI", "SFlow",
-                "ShardEngine", "SimulatedTime", "TrafficQueries", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
+                "MetricCatalogue", "Monitors", "Prometheus", "QueryDistribution", "QueryScope", "RestAPI", "SeededRandom", "ServerAPI",
+                "SFlow", "ShardEngine", "SimulatedTime", "TrafficQueries", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
             ]),
 
         tests("weir/DiagnosisTests", ["Diagnosis", "JSON"]),

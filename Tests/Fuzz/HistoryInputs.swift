@@ -303,14 +303,15 @@ private enum StoredQuery: CaseIterable {
 }
 
 private func makeCoordinator(for store: HistoryStore) -> HistoryCoordinator {
-    HistoryCoordinator(hosts: { [StoreHost(store: store)] }, now: { recorded.upperBound })
+    HistoryCoordinator(
+        nodes: { [StoreHost(store: store)] }, now: { recorded.upperBound }, context: QueryContext(.request))
 }
 
 /// Responds as a worker does, through messages.
-private struct StoreHost: HistoryHost {
+private struct StoreHost: HistoryNode {
     let store: HistoryStore
 
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+    func respond<Request: HistoryRequest>(to request: Request, as _: QueryClass) async throws -> Request.Response {
         try respondNow(to: request)
     }
 

@@ -26,7 +26,7 @@ PURE_IMPORTS = {"CInvariants", "CPrefetch", "CVectors", "CZstd", "Synchronizatio
 PURE_SCOPED_IMPORTS = {"Glibc.exp", "Glibc.log", "Glibc.pow", "Glibc.sqrt"}
 # Types of the standard library that have files with extensions here.
 STANDARD_TYPES = {"Array", "RawSpan", "Sequence"}
-CLOCKS = r"\b(ContinuousClock|SuspendingClock|clock_gettime|gettimeofday)\b|\bDate\("
+CLOCKS = r"\b(ContinuousClock|SuspendingClock|clock_gettime|gettimeofday)\b|\bDate\(|\bTask\.sleep\b"
 INVARIANTS = "Sources/Support/Bytes/Invariants.swift"
 
 TOP_LEVEL = {"Package.swift", "Sources", "Tests", "cluster", "deploy", "k8s", "README.md"}
@@ -416,6 +416,7 @@ def bad_repositories():
     unused = {**modules, "Sources/Services/Worker/A.swift": head + "import Bytes\n"}
     yield "layers", 1, Repository(unused, {"Worker": {"Bytes", "Queries"}})
     yield "clocks", 3, source("Sources/Engine/ShardEngine/A.swift", "/* Date( */\nlet now = ContinuousClock.now\n")
+    yield "clocks", 2, source("Sources/Engine/ShardEngine/A.swift", "try await Task.sleep(for: pause)\n")
     yield "clocks", 2, source("Sources/Support/Bytes/A.swift", 'print("\\(f("x"))", Date())\n')
     yield "testable", 2, source("Tests/Support/XTests/A.swift", "@testable import Bytes\n")
     yield "testable", 1, Repository({"Package.swift": 'let testable: Set = [\n    "Bytes",\n]\n'})

@@ -12,7 +12,7 @@ internal import Labels
 internal import MetricCatalogue
 internal import NetworkModel
 internal import Queries
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
 internal import ResponseCodes
 internal import SFlow
@@ -20,22 +20,22 @@ internal import ShardEngine
 package import TrafficQueries
 
 package struct EventRoutes: Sendable {
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
     private let resolver: AgentResolver
     private let log: EventLog
     /// Evaluates the thresholds that have an `aggMode`.
     private let fabricThresholds: FabricThresholds?
     private let indent: Int
 
-    package init(queries: QueryCoordinator, resolver: AgentResolver, log: EventLog, fabricThresholds: FabricThresholds?, indent: Int) {
-        self.queries = queries
+    package init(traffic: TrafficService, resolver: AgentResolver, log: EventLog, fabricThresholds: FabricThresholds?, indent: Int) {
+        self.traffic = traffic
         self.resolver = resolver
         self.log = log
         self.fabricThresholds = fabricThresholds
         self.indent = indent
     }
 
-    private var nameChecker: NameChecker { NameChecker(queries) }
+    private var nameChecker: NameChecker { NameChecker(traffic) }
 
     package var routes: [Route] { [events, triggered, flows] }
 
@@ -118,19 +118,19 @@ package struct EventRoutes: Sendable {
         ) { request in
             let names = request.values("thresholdID").filter { !$0.isEmpty }
             nameChecker.warnIfUnknown(names, of: .threshold, in: request)
-            let metric = try request.text("metric").map { text in try understanding { try MetricReference(text, in: queries.catalogue) } }
+            let metric = try request.text("metric").map { text in try understanding { try MetricReference(text, in: traffic.catalogue) } }
             let page = try request.page()
             let query = TriggeredQuery(agents: try await resolver.agents(of: request), thresholds: names)
             let unknown = await fabricThresholds?.unknown.filter { name in
-                let own = queries.definitions().thresholds[name].map { MetricName($0.metric, in: queries.catalogue) }
+                let own = traffic.definitions().thresholds[name].map { MetricName($0.metric, in: traffic.catalogue) }
                 return (names.isEmpty || names.contains(name)) && (metric == nil || metric?.metric == own)
             }
             if let name = unknown?.min(), query.agents.mayInclude(Place.fabric.agent) {
                 request.warnings.add(.unknownThresholdState, "thresholds with aggMode, such as \(name), have partial data or none, so their state is unknown", ["threshold": name])
             }
-            let inShards = try await queries.gather(query, at: queries.now)
+            let inShards = try await traffic.queries(for: request).gather(query, at: traffic.now)
             let found = query.sorted(inShards + (await fabricThresholds?.triggered(query) ?? [])).filter { one in
-                (metric.map { [nil, one.place.source].contains($0.source) && $0.metric == MetricName(one.metric, in: queries.catalogue) }
+                (metric.map { [nil, one.place.source].contains($0.source) && $0.metric == MetricName(one.metric, in: traffic.catalogue) }
                     ?? true)
                     && (one.flowKey == nil || request.values("flowKey").isEmpty || request.values("flowKey").contains(one.flowKey ?? ""))
                     && page.matches([one.threshold, one.place.agent.description, one.metric, one.flowKey])

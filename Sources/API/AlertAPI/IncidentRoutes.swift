@@ -10,25 +10,26 @@ package import HTTPRouter
 package import JSON
 internal import Labels
 internal import NetworkModel
-package import QueryDistribution
+internal import QueryDistribution
 internal import ResponseCodes
 internal import ShardEngine
+package import TrafficQueries
 internal import Transport
 
 package struct IncidentRoutes: Sendable {
     private let service: AlertService
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
     private let labels: LabelResolver
     /// The configuration changes in a range of nanoseconds since the Unix epoch, the latest first.
     private let changes: @Sendable (Range<Int64>) -> [JSONValue]
     private let indent: Int
 
     package init(
-        service: AlertService, queries: QueryCoordinator, labels: LabelResolver,
+        service: AlertService, traffic: TrafficService, labels: LabelResolver,
         changes: @escaping @Sendable (Range<Int64>) -> [JSONValue], indent: Int
     ) {
         self.service = service
-        self.queries = queries
+        self.traffic = traffic
         self.labels = labels
         self.changes = changes
         self.indent = indent
@@ -87,7 +88,7 @@ package struct IncidentRoutes: Sendable {
                 schema: #"{"type":"object","properties":{"incidents":{"type":"array"},"changes":{"type":"array"}}}"#),
             problems: [400: "invalid parameter"]
         ) { request in
-            let interval = try request.interval(now: queries.now, default: 86_400)
+            let interval = try request.interval(now: traffic.now, default: 86_400)
             // After the end of a capture, incidents and changes are later than its time.
             let period = request.text("to") == nil ? interval.lowerBound..<Int64.max : interval
             let found = await service.incidents(in: period)
@@ -107,7 +108,7 @@ package struct IncidentRoutes: Sendable {
             let listed = page.part(of: ranked).ordered().map { matching[$0].json }
                 .map { isBrief ? .object($0.object?.without("symptoms").without("severities") ?? JSONObject()) : $0 }
             let body = JSONObject([
-                "time": .number(Double(queries.now.nanoseconds / 1_000_000)),
+                "time": .number(Double(traffic.now.nanoseconds / 1_000_000)),
                 "count": .number(Double(matching.count)),
                 "durable": .bool(service.isDurable), "complete": .bool(found.isComplete), "incidents": .array(listed),
                 "changes": .array(changes(period)),

@@ -17,8 +17,8 @@ internal import TrafficQueries
 
 extension DiscoveryRoutes {
     /// nil if the history is not available: topologies do not depend on it.
-    var currentRoles: RoleSurvey? {
-        get async { try? await counting.roles() }
+    func currentRoles(for request: RouteRequest) async -> RoleSurvey? {
+        try? await traffic.reader(for: request).roles()
     }
 
     var roles: Route {
@@ -34,10 +34,10 @@ extension DiscoveryRoutes {
             answer: .object, problems: Route.historyProblems
         ) { request in
             let wanted: PortRole? = try request.text("role").map { try choice($0, for: "role") }
-            let survey = await monitor.current().survey
-            let roles = try await readingHistory { try await counting.roles() }
+            let survey = await monitor.current(reportingTo: request.completeness).survey
+            let roles = try await readingHistory { try await traffic.reader(for: request).roles() }
             if let gap = roles.gap {
-                Completeness.current?.note(answered: gap.neededCount - gap.shardCount, of: gap.neededCount, warming: 0)
+                request.completeness.note(answered: gap.neededCount - gap.shardCount, of: gap.neededCount, warming: 0)
             }
             let page = try request.page()
             let matching = roles.points.filter { point in

@@ -8,18 +8,18 @@ package import HTTPRouter
 internal import JSON
 package import Monitors
 internal import NetworkTopology
-internal import TrafficQueries
+package import TrafficQueries
 internal import Transport
 
 package struct DiscoveryRoutes: Sendable {
     let monitor: FabricMonitor
-    let counting: CountingMonitor
+    let traffic: TrafficService
     let definitions: DefinitionService
     let indent: Int
 
-    package init(monitor: FabricMonitor, counting: CountingMonitor, definitions: DefinitionService, indent: Int) {
+    package init(monitor: FabricMonitor, traffic: TrafficService, definitions: DefinitionService, indent: Int) {
         self.monitor = monitor
-        self.counting = counting
+        self.traffic = traffic
         self.definitions = definitions
         self.indent = indent
     }
@@ -39,10 +39,12 @@ package struct DiscoveryRoutes: Sendable {
             queryParameters: Route.Parameter.paging(searching: FabricRoutes.linkTexts),
             answer: .object, problems: [400: "invalid parameter"]
         ) { request in
-            let survey = await monitor.current().survey
+            let survey = await monitor.current(reportingTo: request.completeness).survey
             if !survey.isComplete { request.warnings.add("not all shards have been read, so links may be missing") }
             var (document, count) = survey.discoveredTopology(try request.page())
-            document.set("coverage", await currentRoles.map { TopologyCoverage(discovered: $0, survey).json } ?? .null)
+            document.set(
+                "coverage",
+                await currentRoles(for: request).map { TopologyCoverage(discovered: $0, survey).json } ?? .null)
             return response(.object(document)).counting(count)
         }
     }
@@ -59,7 +61,7 @@ package struct DiscoveryRoutes: Sendable {
             answer: .nothing, problems: [503: "some shards are not available"],
             state: { _ in definitions.active.audited(.topology, name: "") },
             handler: { request in
-                let survey = await monitor.current(needsSurvey: true).survey
+                let survey = await monitor.current(reportingTo: request.completeness, needsSurvey: true).survey
                 guard survey.isComplete else {
                     throw HTTPProblem(503, "discovery is partial while shards are missing; try again")
                 }
@@ -76,7 +78,9 @@ package struct DiscoveryRoutes: Sendable {
                         return .put(name: "", adopted)
                     }
                 }
-                if let roles = await currentRoles, let warning = TopologyCoverage(configured: roles, survey).warning {
+                if let roles = await currentRoles(for: request),
+                    let warning = TopologyCoverage(configured: roles, survey).warning
+                {
                     request.warnings.add(warning)
                 }
                 return response

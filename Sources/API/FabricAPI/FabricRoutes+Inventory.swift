@@ -18,7 +18,11 @@ extension FabricRoutes {
                     + "A page has some switches, the links that begin at them, and the `count` of switches on all pages.",
                 queryParameters: Route.Parameter.paging(searching: "the name or address of a switch") + [.label],
                 answer: .object, problems: [400: "invalid parameter"]
-            ) { request in response(await monitor.current().inventoryJSON(try await labels.page(of: request))) },
+            ) { request in
+                response(
+                    await monitor.current(reportingTo: request.completeness).inventoryJSON(
+                        try await labels.page(of: request)))
+            },
             silentAgents,
             retire(
                 "switch", Route.Parameter("agent", "Address of the switch's agent.", example: "10.0.0.9"),
@@ -42,8 +46,8 @@ extension FabricRoutes {
             details: "Weir extension. `agents` has the addresses of the switches and servers that have missed two "
                 + "counter polls, also if the cause may be an outage of the collector.",
             answer: .object
-        ) { _ in
-            let report = await monitor.current()
+        ) { request in
+            let report = await monitor.current(reportingTo: request.completeness)
             let agents = report.liveness.unheardAgents(at: report.time)
             return response(.members(["agents": .array(agents.map { .string($0.description) })]))
         }

@@ -37,7 +37,7 @@ extension FabricRoutes {
             ],
             answer: .object, problems: [400: "invalid parameter", 404: "link or port not found"]
         ) { request in
-            let report = await monitor.current()
+            let report = await monitor.current(reportingTo: request.completeness)
             let survey = try await fabric.survey(of: report, for: request)
             let found: LinkDetails?
             if let agent = try request.agentAddresses().min(), let ifIndex = try request.ifIndexes().last {
@@ -50,7 +50,7 @@ extension FabricRoutes {
             guard let found else { throw HTTPProblem.notFound("link or port not found; see /fabric/links/json") }
             await monitor.watch(found.ends.compactMap(\.location.agent))
             var ends: [JSONValue] = []
-            for end in found.ends { ends.append(try await json(of: end)) }
+            for end in found.ends { ends.append(try await json(of: end, for: request)) }
             let locations = found.ends.flatMap { [$0.location] + $0.ports.map(\.location) }
             let problems = (report.problems + report.formerProblems).filter { problem in
                 locations.contains {
@@ -77,14 +77,14 @@ extension FabricRoutes {
         }
     }
 
-    private func json(of end: LinkDetails.End) async throws -> JSONValue {
+    private func json(of end: LinkDetails.End, for request: RouteRequest) async throws -> JSONValue {
         var polls: [UInt32?: PortMetrics] = [:]
         // The last values of a silent switch say nothing about the present.
         if let agent = end.location.agent, !end.isSilent {
             let wanted = Set(end.ports.map(\.location.ifIndex))
-            var rows = try await queries.rows(
+            var rows = try await traffic.queries(for: request).rows(
                 RowQuery(agents: .listed(addresses: [agent], names: []), columns: .all, filter: .none),
-                at: queries.now)
+                at: traffic.now)
             while let row = try await rows.next() {
                 if wanted.contains(row.place.ifIndex) { polls[row.place.ifIndex, default: PortMetrics()].add(row) }
             }

@@ -39,9 +39,9 @@ extension FabricRoutes {
         ) { request in
             let names = try groupingLabels(of: request)
             let switchesMax = try request.count("maxSwitches", default: 600, max: 100_000)
-            let now = queries.now
+            let now = traffic.now
             let past = request.text("to") == nil ? nil : try request.interval(now: now)
-            let report = await monitor.current()
+            let report = await monitor.current(reportingTo: request.completeness)
             if !names.isEmpty { _ = try await labels.table(for: request) }
             let scope = try await labels.scope(of: request)
             var states = report.survey.switchStates { scope.contains($0, port: $1) }

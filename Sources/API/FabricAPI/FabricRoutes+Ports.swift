@@ -31,7 +31,7 @@ extension FabricRoutes {
             let kind: PortKind? = try request.text("kind").map { try choice($0, for: "kind") }
             let limit = try request.count("maxPorts", default: 1_000, max: 100_000)
             let areCached = try request.isSet("cachedCounters")
-            let survey = await monitor.current().survey
+            let survey = await monitor.current(reportingTo: request.completeness).survey
             return response(
                 survey.portsJSON(
                     agents: agents, kind: kind, areCached: areCached, try await labels.page(of: request, size: limit)))

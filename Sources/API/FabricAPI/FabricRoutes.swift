@@ -7,24 +7,25 @@ internal import FabricHealth
 package import HTTPRouter
 internal import JSON
 package import Monitors
-package import QueryDistribution
+internal import QueryDistribution
+package import TrafficQueries
 internal import Transport
 
 package struct FabricRoutes: Sendable {
     let monitor: FabricMonitor
     let fabric: FabricResolver
-    let queries: QueryCoordinator
+    let traffic: TrafficService
     let labels: LabelResolver
     let alerts: AlertService
     let indent: Int
 
     package init(
-        monitor: FabricMonitor, fabric: FabricResolver, queries: QueryCoordinator, labels: LabelResolver,
+        monitor: FabricMonitor, fabric: FabricResolver, traffic: TrafficService, labels: LabelResolver,
         alerts: AlertService, indent: Int
     ) {
         self.monitor = monitor
         self.fabric = fabric
-        self.queries = queries
+        self.traffic = traffic
         self.labels = labels
         self.alerts = alerts
         self.indent = indent
@@ -73,7 +74,7 @@ package struct FabricRoutes: Sendable {
             let page = try request.page(size: request.count("maxProblems", default: 1_000, max: 1_000_000))
             let agents = try request.agentAddresses()
             let scope = try await labels.scope(of: request)
-            let report = await monitor.current()
+            let report = await monitor.current(reportingTo: request.completeness)
             let problems = report.problems.filter { problem in
                 guard problem.severity >= severity, kinds?.contains(problem.kind) ?? true else { return false }
                 guard scope.contains(anyOf: [problem.location, problem.peer]) else { return false }
@@ -116,7 +117,7 @@ package struct FabricRoutes: Sendable {
             selection.status = try request.text("status").map { try choice($0, for: "status") }
             selection.includesServers = try request.isSet("servers")
             selection.page = try await labels.page(of: request)
-            let report = await monitor.current()
+            let report = await monitor.current(reportingTo: request.completeness)
             if try request.isSet("ranked") { selection.rankingProblems = report.problems }
             let found = try await fabric.survey(of: report, for: request).linksJSON(
                 selection, includesLoss: !request.isSet("brief"))

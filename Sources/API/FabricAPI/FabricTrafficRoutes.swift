@@ -11,7 +11,7 @@ package import HTTPRouter
 internal import JSON
 package import Monitors
 internal import NetworkModel
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
 internal import SFlow
 package import TrafficQueries
@@ -20,7 +20,6 @@ internal import Transport
 package struct FabricTrafficRoutes: Sendable {
     private let monitor: FabricMonitor
     private let fabric: FabricResolver
-    private let queries: QueryCoordinator
     private let resolver: AgentResolver
     private let flowResolver: FlowResolver
     private let trafficService: TrafficService
@@ -28,12 +27,11 @@ package struct FabricTrafficRoutes: Sendable {
     private let indent: Int
 
     package init(
-        monitor: FabricMonitor, fabric: FabricResolver, queries: QueryCoordinator, resolver: AgentResolver,
+        monitor: FabricMonitor, fabric: FabricResolver, resolver: AgentResolver,
         flowResolver: FlowResolver, trafficService: TrafficService, hosts: HostMonitor, indent: Int
     ) {
         self.monitor = monitor
         self.fabric = fabric
-        self.queries = queries
         self.resolver = resolver
         self.flowResolver = flowResolver
         self.trafficService = trafficService
@@ -41,7 +39,7 @@ package struct FabricTrafficRoutes: Sendable {
         self.indent = indent
     }
 
-    package var routes: [Route] { [ecmp] + [drops, path].map { $0.joiningFacts(of: resolver.labels) } }
+    package var routes: [Route] { [ecmp, drops, path] }
 
     private func response(_ value: JSONValue) -> HTTPResponse { .json(indent: indent) { $0.value(value) } }
 
@@ -83,10 +81,10 @@ package struct FabricTrafficRoutes: Sendable {
         ) { request in
             let limit = try request.count("maxGroups", default: 100, max: 100_000)
             let node = request.text("node")
-            let survey = await monitor.current().survey
+            let survey = await monitor.current(reportingTo: request.completeness).survey
             let found = survey.groups(of: node, try await resolver.labels.page(of: request, size: limit))
             var traffic = RecordedTraffic(
-                trafficService, try request.interval(now: queries.now, default: 30))
+                trafficService.reader(for: request), try request.interval(now: trafficService.now, default: 30))
             var groups: [JSONValue] = []
             for group in found.listed {
                 let namesFlows = group.problem != nil && groups.count < 10
@@ -124,16 +122,16 @@ package struct FabricTrafficRoutes: Sendable {
             let filter = try await trafficFilter(of: request)
             let listed = try request.agentAddresses()
             let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
-            let interval = try request.interval(now: queries.now, default: 60)
+            let interval = try request.interval(now: trafficService.now, default: 60)
             let agents = try await resolver.restrict(named, toLabelsOf: request, during: interval)
-            var traffic = RecordedTraffic(trafficService, interval)
+            var traffic = RecordedTraffic(trafficService.reader(for: request), interval)
             // All pages must rank the same ports.
             let isPaged = page.hasSearch || request.text("offset") != nil
             let neededRows = isPaged ? Self.dropRowsMax : page.positions.count
             traffic.discardingPortsMax = max(neededRows, traffic.discardingPortsMax)
-            let found = try await trafficService.drops(
+            let found = try await trafficService.reader(for: request).drops(
                 in: &traffic, filter: filter, agents: agents, endsNow: request.text("to") == nil)
-            let inventory = await monitor.current().survey.inventory
+            let inventory = await monitor.current(reportingTo: request.completeness).survey.inventory
             let ports = found.drops.portsJSON(inventory, counters: found.counters, seconds: traffic.seconds, page)
             let flows = found.drops.flowsJSON(inventory, page)
             request.warn(about: traffic.caveats)
@@ -162,11 +160,11 @@ package struct FabricTrafficRoutes: Sendable {
                 throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
             }
             var traffic = RecordedTraffic(
-                trafficService, try request.interval(now: queries.now, default: 30))
+                trafficService.reader(for: request), try request.interval(now: trafficService.now, default: 30))
             traffic.branchesMax = try request.branchesMax()
             let addresses = ["source", "destination"].compactMap { request.text($0).flatMap { IPAddress($0) } }
             let ends = await hosts.read { table in addresses.flatMap(table.observations.agents) }
-            let report = await monitor.current()
+            let report = await monitor.current(reportingTo: request.completeness)
             let path = try await traffic.path(filter: filter, ends: ends, fabric.survey(of: report, for: request))
             let hops = path.json(problems: request.text("to") == nil ? report.problems : [])
             request.warn(about: traffic.caveats)

@@ -12,14 +12,13 @@ internal import Labels
 package import Monitors
 internal import NetworkModel
 internal import Queries
-package import QueryDistribution
+internal import QueryDistribution
 internal import ShardEngine
 package import TrafficQueries
 
 package struct HostRoutes: Sendable {
     private let monitor: FabricMonitor
     private let fabric: FabricResolver
-    private let queries: QueryCoordinator
     private let flowResolver: FlowResolver
     private let trafficService: TrafficService
     private let hosts: HostNames
@@ -27,12 +26,11 @@ package struct HostRoutes: Sendable {
     private let indent: Int
 
     package init(
-        monitor: FabricMonitor, fabric: FabricResolver, queries: QueryCoordinator, flowResolver: FlowResolver,
+        monitor: FabricMonitor, fabric: FabricResolver, flowResolver: FlowResolver,
         trafficService: TrafficService, hosts: HostNames, labels: LabelResolver, indent: Int
     ) {
         self.monitor = monitor
         self.fabric = fabric
-        self.queries = queries
         self.flowResolver = flowResolver
         self.trafficService = trafficService
         self.hosts = hosts
@@ -43,7 +41,7 @@ package struct HostRoutes: Sendable {
     private static let addressesMax = 500, matchesMax = 1_000, locationsMax = 100
 
     package var routes: [Route] {
-        [location.convertingHistoryErrors, names, verdict.convertingHistoryErrors.joiningFacts(of: labels)]
+        [location.convertingHistoryErrors, names, verdict.convertingHistoryErrors]
     }
 
     private var location: Route {
@@ -78,13 +76,15 @@ package struct HostRoutes: Sendable {
                 case .mac(let mac): .macs([mac])
                 }
             await hosts.directory.catchUp()
-            let survey = try await fabric.survey(of: await monitor.current(), for: request)
+            let survey = try await fabric.survey(
+                of: await monitor.current(reportingTo: request.completeness), for: request)
             var traffic = RecordedTraffic(
-                trafficService, try request.interval(now: queries.now, default: 300))
+                trafficService.reader(for: request), try request.interval(now: trafficService.now, default: 300))
             var found = try await traffic.locations(of: host, in: hosts.directory, survey)
             if found.isEmpty, request.text("to") == nil {
                 found = survey.locator(of: host).nearest(
-                    try await trafficService.edgeObservations(of: address, count: Self.locationsMax))
+                    try await trafficService.reader(for: request).edgeObservations(
+                        of: address, count: Self.locationsMax))
             }
             if let qualified { found.removeAll { $0.observation.vlan != qualified.segment } }
             if found.areInSeveralVLANs {
@@ -228,7 +228,7 @@ package struct HostRoutes: Sendable {
                 throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
             }
             if filter != nil { _ = try await flowResolver.definition(of: request) }
-            let report = await monitor.current()
+            let report = await monitor.current(reportingTo: request.completeness)
             let ports = try await fabric.portCheck(report, fabric.survey(of: report, for: request), for: request)
             let problems = ports.problems
             var check = await PathCheck(ports, hosts.directory)

@@ -9,19 +9,20 @@ package import HTTPRouter
 internal import JSON
 internal import Labels
 internal import NetworkModel
-package import QueryDistribution
+internal import QueryDistribution
 internal import ShardEngine
+package import TrafficQueries
 internal import Transport
 
 package struct JobRoutes: Sendable {
     private let monitor: GPUJobMonitor
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
     private let labels: LabelResolver
     private let indent: Int
 
-    package init(monitor: GPUJobMonitor, queries: QueryCoordinator, labels: LabelResolver, indent: Int) {
+    package init(monitor: GPUJobMonitor, traffic: TrafficService, labels: LabelResolver, indent: Int) {
         self.monitor = monitor
-        self.queries = queries
+        self.traffic = traffic
         self.labels = labels
         self.indent = indent
     }
@@ -84,7 +85,8 @@ package struct JobRoutes: Sendable {
             guard let job = report.jobs.first(where: { $0.id == id }) else {
                 throw HTTPProblem.notFound("no job '\(id)' in this interval")
             }
-            let pauses = report.isCurrent ? try await monitor.pauses(of: [job], in: report) : [:]
+            let pauses =
+                report.isCurrent ? try await monitor.pauses(of: [job], in: report, traffic.queries(for: request)) : [:]
             let json = report.json(of: job, pauses: pauses, selection)
             return .json(indent: indent) { $0.value(json) }
         }
@@ -94,14 +96,16 @@ package struct JobRoutes: Sendable {
     private func report(for request: RouteRequest) async throws
         -> JobReport
     {
-        let now = queries.now
+        let now = traffic.now
         let wanted = try request.interval(now: now, default: 300)
         let end = min(wanted.upperBound, now.nanoseconds + 1_000_000)
         let start = max(wanted.lowerBound, end - GPUJobMonitor.lengthMax)
         guard start <= now.nanoseconds else { throw HTTPProblem.badRequest("the interval is in the future") }
         if start > wanted.lowerBound { request.warnings.add("only the last hour of the interval was analyzed") }
         let isExact = try request.isSet("exact")
-        let report = try await readingHistory { try await monitor.report(for: start..<end, isExact: isExact) }
+        let report = try await readingHistory {
+            try await monitor.report(for: start..<end, isExact: isExact, traffic.queries(for: request))
+        }
         if let warning = report.warning { request.warnings.add(warning) }
         return report
     }

@@ -8,12 +8,13 @@ internal import JSON
 internal import Membership
 internal import NetworkModel
 internal import Queries
-package import QueryDistribution
+internal import QueryDistribution
 internal import SNMP
 package import SNMPPolling
+package import TrafficQueries
 
 package enum SNMPRoute {
-    package static func route(_ poller: SNMPPoller, queries: QueryCoordinator, resolver: AgentResolver, indent: Int)
+    package static func route(_ poller: SNMPPoller, traffic: TrafficService, resolver: AgentResolver, indent: Int)
         -> Route
     {
         Route(
@@ -37,8 +38,8 @@ package enum SNMPRoute {
             answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#),
             problems: [400: "invalid agents"]
         ) { request in
-            let all = try await queries.gather(
-                NamingQuery(agents: resolver.agents(of: request)), at: queries.now)
+            let all = try await traffic.queries(for: request).gather(
+                NamingQuery(agents: resolver.agents(of: request)), at: traffic.now)
             let page = try request.page()
             var matching = all.filter { page.matches(["\($0.agent)"]) }
             if try request.isSet("problems") {

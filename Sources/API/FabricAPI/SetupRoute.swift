@@ -17,7 +17,6 @@ internal import Transport
 
 package struct SetupRoute: Sendable {
     private let monitor: FabricMonitor
-    private let counting: CountingMonitor
     private let traffic: TrafficService
     private let ingest: @Sendable () -> IngestCounters.Snapshot
     /// nil in a single process.
@@ -25,11 +24,10 @@ package struct SetupRoute: Sendable {
     private let indent: Int
 
     package init(
-        monitor: FabricMonitor, counting: CountingMonitor, traffic: TrafficService,
+        monitor: FabricMonitor, traffic: TrafficService,
         ingest: @escaping @Sendable () -> IngestCounters.Snapshot, cluster: ClusterView?, indent: Int
     ) {
         self.monitor = monitor
-        self.counting = counting
         self.traffic = traffic
         self.ingest = ingest
         self.cluster = cluster
@@ -53,13 +51,13 @@ package struct SetupRoute: Sendable {
                 + "`findings` of `weir doctor`, the coverage of the `topology`, and the ports whose `sampling` agrees "
                 + "with their counters. `sampling.warnings` has the lasting warnings of queries.",
             answer: .object
-        ) { _ in
-            let headers = await monitor.current().survey.headerDefectsJSON
-            let warnings = await traffic.lastingWarnings()
+        ) { request in
+            let headers = await monitor.current(reportingTo: request.completeness).survey.headerDefectsJSON
+            let warnings = await traffic.reader(for: request).lastingWarnings()
             let diagnosis = await diagnose(.members(["headers": headers, "warnings": warnings]))
-            let report = await monitor.current()
+            let report = await monitor.current(reportingTo: request.completeness)
             let ingest = ingest()
-            let roles = try? await counting.roles()
+            let roles = try? await traffic.reader(for: request).roles()
             let nodes = cluster?.snapshot?.members.filter { $0.join.role == .ingest && $0.state != .gone } ?? []
             let listeners =
                 listener().map { [json($0, node: nil)] }

@@ -2,6 +2,7 @@
 
 internal import Bytes
 internal import Labels
+package import QueryScope
 internal import ResponseCodes
 package import Transport
 
@@ -17,6 +18,8 @@ package struct RouteRequest: Sendable {
     /// Notes for the client that accompany the answer.
     package let warnings: ResponseWarnings
     package let auditedParts: AuditedParts
+    /// What the results of its queries lack.
+    package let completeness = Completeness()
 
     init(_ http: HTTPRequest, caller: Caller, parameters: [String: String], warnings: ResponseWarnings) throws {
         self.http = http

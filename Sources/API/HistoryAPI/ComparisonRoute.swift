@@ -6,13 +6,12 @@ internal import History
 package import HTTPRouter
 internal import JSON
 package import Monitors
-package import QueryDistribution
+internal import QueryDistribution
 internal import ShardEngine
 package import TrafficQueries
 
 package struct ComparisonRoute: Sendable {
     private let flowQueries: HistoryFlowResolver
-    private let queries: QueryCoordinator
     private let labels: LabelResolver
     private let traffic: TrafficService
     private let monitor: FabricMonitor
@@ -20,11 +19,10 @@ package struct ComparisonRoute: Sendable {
     private let indent: Int
 
     package init(
-        flowQueries: HistoryFlowResolver, queries: QueryCoordinator, labels: LabelResolver, traffic: TrafficService,
+        flowQueries: HistoryFlowResolver, labels: LabelResolver, traffic: TrafficService,
         monitor: FabricMonitor, hosts: HostMonitor, indent: Int
     ) {
         self.flowQueries = flowQueries
-        self.queries = queries
         self.labels = labels
         self.traffic = traffic
         self.monitor = monitor
@@ -64,25 +62,28 @@ package struct ComparisonRoute: Sendable {
                 rowCount: try request.count("n", default: 10, max: 1_000))
             let groupsByHost = try request.isSet("byHost")
             if groupsByHost { await hosts.catchUp() }
-            let interval = try request.interval(now: queries.now)
+            let interval = try request.interval(now: traffic.now)
             let earlier = try baseline(for: interval, request)
             let both = min(interval.lowerBound, earlier.lowerBound)..<max(interval.upperBound, earlier.upperBound)
             let query = try await flowQueries.query(
                 of: request, hasPoints: false, mode: .dedup, parameters: Self.parameters, selectingDuring: both)
             let baseline = try baseline(for: query.interval, request)
             let comparison = try await readingHistory {
-                try await TrafficComparison(query, baseline: baseline, groupsByHost: groupsByHost, traffic)
+                try await TrafficComparison(
+                    query, baseline: baseline, groupsByHost: groupsByHost, traffic.reader(for: request))
             }
-            request.warn(about: traffic.samplingCaveats(at: query.agents, before: query.interval.upperBound))
+            request.warn(
+                about: traffic.reader(for: request).samplingCaveats(at: query.agents, before: query.interval.upperBound)
+            )
             let result = writer.json(of: comparison)
             return .json(indent: indent) { $0.value(result) }
-        }.joiningFacts(of: labels)
+        }
     }
 
     private func baseline(for interval: Range<Int64>, _ request: RouteRequest) throws
         -> Range<Int64>
     {
-        let now = min(queries.now.nanoseconds / 1_000_000 + 1, TimeText.millisecondsMax)
+        let now = min(traffic.now.nanoseconds / 1_000_000 + 1, TimeText.millisecondsMax)
         let end = try request.time("baselineTo", now: now).map { $0 * 1_000_000 } ?? interval.lowerBound
         let start =
             try request.time("baselineFrom", now: now).map { $0 * 1_000_000 }

@@ -26,7 +26,7 @@ extension LabelResolver {
         let selector = try request.labelSelector()
         guard !selector.isEmpty else { return nil }
         let current = try await self.table(for: request)
-        let table = await monitor?.table(withSharedAddressesDuring: interval) ?? current
+        let table = await monitor.table(withSharedAddressesDuring: interval) ?? current
         let translation = EndpointFilter(selector, in: table)
         guard !translation.selectsOnlyTransit else {
             request.warnings.add(

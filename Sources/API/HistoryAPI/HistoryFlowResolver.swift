@@ -5,20 +5,18 @@ package import APISupport
 internal import History
 internal import HTTPRouter
 internal import JSON
-package import QueryDistribution
+internal import QueryDistribution
 internal import SFlow
 package import TrafficQueries
 
 package struct HistoryFlowResolver: Sendable {
-    private let queries: QueryCoordinator
     private let resolver: AgentResolver
     private let flowResolver: FlowResolver
     private let traffic: TrafficService
 
     package init(
-        queries: QueryCoordinator, resolver: AgentResolver, flowResolver: FlowResolver, traffic: TrafficService
+        resolver: AgentResolver, flowResolver: FlowResolver, traffic: TrafficService
     ) {
-        self.queries = queries
         self.resolver = resolver
         self.flowResolver = flowResolver
         self.traffic = traffic
@@ -56,11 +54,11 @@ package struct HistoryFlowResolver: Sendable {
     )
         async throws -> HistoryFlowsQuery
     {
-        let interval = try request.interval(now: queries.now)
+        let interval = try request.interval(now: traffic.now)
         let endpointFilter = try await resolver.labels.endpointFilter(of: request, during: selected ?? interval)
         var query = HistoryFlowsQuery(
             try await flowResolver.definition(of: request, value: value),
-            agents: try await PortParameters(request: request, queries: queries, resolver: resolver, known: parameters)
+            agents: try await PortParameters(request: request, traffic: traffic, resolver: resolver, known: parameters)
                 .agents(
                     during: selected ?? interval, selectsByLabels: endpointFilter == nil),
             interval: interval)
@@ -74,10 +72,10 @@ package struct HistoryFlowResolver: Sendable {
         }
         if let (selection, endpoint) = endpointFilter {
             query = try await readingHistory {
-                try await traffic.restricting(query, to: endpoint, of: selection)
+                try await traffic.reader(for: request).restricting(query, to: endpoint, of: selection)
             }
         }
-        request.warn(about: await traffic.caveats(of: query))
+        request.warn(about: await traffic.reader(for: request).caveats(of: query))
         query.source = request.text("dataSource").map { DataSource($0).map(SourceName.numbered) ?? .named($0) }
         query.count = try request.count ?? query.count
         query.isExact = try request.isSet("exact")

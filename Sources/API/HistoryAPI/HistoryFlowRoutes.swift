@@ -11,7 +11,7 @@ package import HTTPRouter
 internal import JSON
 internal import Labels
 package import Monitors
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
 internal import Timestamps
 package import TrafficQueries
@@ -19,18 +19,16 @@ internal import Transport
 
 package struct HistoryFlowRoutes: Sendable {
     private let flowQueries: HistoryFlowResolver
-    private let queries: QueryCoordinator
     private let labels: LabelResolver
     private let traffic: TrafficService
-    private let hosts: HostMonitor?
+    private let hosts: HostMonitor
     private let indent: Int
 
     package init(
-        flowQueries: HistoryFlowResolver, queries: QueryCoordinator, labels: LabelResolver, traffic: TrafficService,
-        hosts: HostMonitor?, indent: Int
+        flowQueries: HistoryFlowResolver, labels: LabelResolver, traffic: TrafficService,
+        hosts: HostMonitor, indent: Int
     ) {
         self.flowQueries = flowQueries
-        self.queries = queries
         self.labels = labels
         self.traffic = traffic
         self.hosts = hosts
@@ -83,7 +81,7 @@ package struct HistoryFlowRoutes: Sendable {
             answer: .text(example: "key,total,rate,samples,error,agent,dataSource"),
             problems: Route.historyProblems
         ) { try await flowTable($0, as: .csv) }
-        return [json, csv].map { $0.joiningFacts(of: labels) }
+        return [json, csv]
     }
 
     private func flowTable(_ request: RouteRequest, as format: TableFormat) async throws
@@ -115,11 +113,11 @@ package struct HistoryFlowRoutes: Sendable {
             query.isStepFixed = true
         }
         if request.acceptedAgeSeconds >= OpenCharts.lifetimeSeconds {
-            query.refreshableWithDefinitions = queries.definitions().version
+            query.refreshableWithDefinitions = traffic.definitions().version
         }
         let mayOverlap: Bool = try request.text(Self.overlap.name) == nil || request.isSet(Self.overlap.name)
         var found = try await readingHistory {
-            try await traffic.flowsSeparatingHosts(query, separatesRows: mayOverlap)
+            try await traffic.reader(for: request).flowsSeparatingHosts(query, separatesRows: mayOverlap)
         }
         request.warn(about: found.caveats)
         request.warn(about: statistic?.apply(to: &found.result) ?? [])
@@ -130,7 +128,7 @@ package struct HistoryFlowRoutes: Sendable {
 
     /// The current names of hosts and switches.
     private func names(of addresses: Set<IPAddress>) async -> [IPAddress: String] {
-        guard let hosts, !addresses.isEmpty else { return [:] }
+        guard !addresses.isEmpty else { return [:] }
         let devices = labels.latestTable?.devices
         await hosts.catchUp()
         return await hosts.read { table in

@@ -10,13 +10,12 @@ internal import JSON
 internal import Labels
 internal import MetricCatalogue
 internal import Monitors
-package import QueryDistribution
+internal import QueryDistribution
 internal import Timestamps
 package import TrafficQueries
 internal import Transport
 
 package struct HistoryMetricRoutes: Sendable {
-    private let queries: QueryCoordinator
     private let resolver: AgentResolver
     private let traffic: TrafficService
     /// The source of port counters that are older than the history.
@@ -24,10 +23,9 @@ package struct HistoryMetricRoutes: Sendable {
     private let indent: Int
 
     package init(
-        queries: QueryCoordinator, resolver: AgentResolver, traffic: TrafficService,
+        resolver: AgentResolver, traffic: TrafficService,
         prometheusHistory: PrometheusHistory?, indent: Int
     ) {
-        self.queries = queries
         self.resolver = resolver
         self.traffic = traffic
         self.prometheusHistory = prometheusHistory
@@ -76,7 +74,7 @@ package struct HistoryMetricRoutes: Sendable {
             queryParameters: parameters, takesFilters: true,
             answer: .text(example: "time,metricName,agent,dataSource,ifname,value,max"), problems: Route.historyProblems
         ) { try await metricTable($0, parameters, as: .csv) }
-        return [json, csv].map { $0.joiningFacts(of: resolver.labels) }
+        return [json, csv]
     }
 
     private func selectingByLabels(
@@ -90,7 +88,8 @@ package struct HistoryMetricRoutes: Sendable {
             return unlabeled.isSumOfAllPorts
                 ? network.lags(of: ports.ports.keys).removingLAGsOfMembers(from: ports) : ports
         }
-        return isDated ? query : traffic.countingLAGsOnce(query, selectedBy: try request.labelSelector())
+        return isDated
+            ? query : traffic.reader(for: request).countingLAGsOnce(query, selectedBy: try request.labelSelector())
     }
 
     private func metrics(
@@ -98,9 +97,9 @@ package struct HistoryMetricRoutes: Sendable {
     ) async throws -> (HistoryMetricsQuery, HistoryMetrics) {
         try await readingHistory {
             let terms = try request.parameter("metrics").split(separator: ",").map { text in
-                try HistoryMetricsQuery.Term(String(text)) { MetricName($0, in: queries.catalogue).name }
+                try HistoryMetricsQuery.Term(String(text)) { MetricName($0, in: traffic.catalogue).name }
             }
-            let interval = try request.interval(now: queries.now)
+            let interval = try request.interval(now: traffic.now)
             var query = HistoryMetricsQuery(
                 terms, agents: try await resolver.namedAgents(of: request), interval: interval, step: 0)
             (query.count, query.isExact) = (try request.count ?? query.count, try request.isSet("exact"))
@@ -113,12 +112,12 @@ package struct HistoryMetricRoutes: Sendable {
             query.step = try request.step(
                 for: interval, seriesCount: min(max(0, query.count), HistoryMetricsQuery.countMax) * terms.count)
             query.filter = try await PortParameters(
-                request: request, queries: queries, resolver: resolver, known: parameters
+                request: request, traffic: traffic, resolver: resolver, known: parameters
             ).filter(
                 of: query.agents)
             query = try await selectingByLabels(query, request)
-            var result = try await queries.history.metrics(query)
-            await traffic.correctCachedCounters(in: &result, of: query)
+            var result = try await traffic.reader(for: request).history.metrics(query)
+            await traffic.reader(for: request).correctCachedCounters(in: &result, of: query)
             if let step = request.text("step"), result.resolution > query.step {
                 let remedy = query.isExact ? "" : "exact=true reads the finest data that is retained, and "
                 request.warnings.add(
@@ -127,11 +126,11 @@ package struct HistoryMetricRoutes: Sendable {
                     \(result.resolution / 60_000_000_000) minutes; \(remedy)/history/usage has five-minute rates
                     """)
             }
-            request.warn(about: await traffic.caveats(of: query, giving: result))
+            request.warn(about: await traffic.reader(for: request).caveats(of: query, giving: result))
             // The series in Prometheus cannot be filtered in the same way.
             guard query.filter == .none else { return (query, result) }
             await prometheusHistory?.complete(
-                &result, query, queries.history, warn: request.warnings.add)
+                &result, query, traffic.reader(for: request).history, warn: request.warnings.add)
             return (query, result)
         }
     }
@@ -143,7 +142,7 @@ package struct HistoryMetricRoutes: Sendable {
         let (query, result) = try await metrics(request, parameters)
         request.warn(gaps: result.gaps, isTruncated: result.isTruncated)
         let subject = ["metricName", "agent", "dataSource", "ifname"] + (wantsRows ? ["switch"] : [])
-        let devices = wantsRows ? await resolver.labels.monitor?.current()?.table.devices : nil
+        let devices = wantsRows ? await resolver.labels.monitor.current()?.table.devices : nil
         let labels: [[String?]] = result.series.map { series in
             [
                 query.terms[series.term].text, series.port?.agent.description, series.port?.ifIndex.description,

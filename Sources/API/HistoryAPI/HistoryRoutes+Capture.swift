@@ -9,6 +9,7 @@ internal import Labels
 internal import NIOCore
 internal import QueryDistribution
 internal import QueryScope
+internal import TrafficQueries
 internal import Transport
 
 extension HistoryRoutes {
@@ -26,7 +27,7 @@ extension HistoryRoutes {
             pathParameters: [.agents], queryParameters: HistoryParameters.interval + [.labelTime], answer: .file,
             problems: Route.historyProblems
         ) { request in
-            let interval = try request.interval(now: queries.now)
+            let interval = try request.interval(now: traffic.now)
             let named = try await resolver.namedAgents(of: request)
             let selected = try await resolver.restrict(named, toLabelsOf: request, during: interval)
             // The capture has all datagrams of a switch that is selected at any time.
@@ -37,7 +38,7 @@ extension HistoryRoutes {
                     "a datagram has samples of all ports, so labels must select entire switches")
             }
             return try await readingHistory {
-                let pages = try await queries.history.datagrams(of: agents, in: interval)
+                let pages = try await traffic.reader(for: request).history.datagrams(of: agents, in: interval)
                 // The oldest datagrams are the most downsampled ones.
                 let first = try await pages.next() ?? []
                 let gaps = await pages.gaps

@@ -5,17 +5,17 @@ internal import Bytes
 internal import History
 package import HTTPRouter
 internal import JSON
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
-internal import TrafficQueries
+package import TrafficQueries
 
 package struct HistoryRoutes: Sendable {
-    let queries: QueryCoordinator
+    let traffic: TrafficService
     let resolver: AgentResolver
     let indent: Int
 
-    package init(queries: QueryCoordinator, resolver: AgentResolver, indent: Int) {
-        self.queries = queries
+    package init(traffic: TrafficService, resolver: AgentResolver, indent: Int) {
+        self.traffic = traffic
         self.resolver = resolver
         self.indent = indent
     }
@@ -35,8 +35,8 @@ package struct HistoryRoutes: Sendable {
                 retained at full resolution because of events and incidents.
                 """,
             answer: .json(schema: #"{"type":"object"}"#), problems: [404: "the history is disabled"]
-        ) { _ in
-            let status = try await readingHistory { try await queries.history.status() }
+        ) { request in
+            let status = try await readingHistory { try await traffic.reader(for: request).history.status() }
             return .json(indent: indent) { json in json.object { $0.members(of: status) } }
         }
     }
@@ -48,7 +48,7 @@ extension AgentResolver {
     func namedAgents(of request: RouteRequest) async throws -> AgentSelector {
         let selector = try request.agents
         guard case .listed(_, let names) = selector,
-            case .listed(let addresses, _) = try await resolve(selector),
+            case .listed(let addresses, _) = try await resolve(selector, for: request),
             addresses.count + names.count <= QueryLimits.agentsMax
         else { return selector }
         return .listed(addresses: addresses, names: names)

@@ -11,10 +11,11 @@ internal import Queries
 internal import QueryDistribution
 internal import QueryScope
 internal import SFlow
+internal import TrafficQueries
 
 struct PortParameters {
     let request: RouteRequest
-    let queries: QueryCoordinator
+    let traffic: TrafficService
     let resolver: AgentResolver
     /// Those of the route. Others are filters if they name a metric.
     let known: [Route.Parameter]
@@ -41,12 +42,12 @@ struct PortParameters {
         var live = recorded
         let names = known.map(\.name)
         for (name, value) in request.query {
-            if PortFilter.Attribute(rawValue: MetricName(name, in: queries.catalogue).name) != nil {
+            if PortFilter.Attribute(rawValue: MetricName(name, in: traffic.catalogue).name) != nil {
                 recorded.append((name, value))
             } else if names.contains(name) {
                 continue
-            } else if queries.catalogue.columns(named: name).isEmpty {
-                let hint = slip(of: name, among: names + queries.catalogue.names).map { didYouMean([$0]) }
+            } else if traffic.catalogue.columns(named: name).isEmpty {
+                let hint = slip(of: name, among: names + traffic.catalogue.names).map { didYouMean([$0]) }
                 if isStrict { throw HTTPProblem.badRequest("unknown parameter '\(name)'\(hint ?? "")") }
                 request.warnings.add("unknown parameter '\(name)' is ignored\(hint ?? "")")
             } else {
@@ -54,11 +55,11 @@ struct PortParameters {
             }
         }
         var filter = PortFilter.none
-        filter.attributes = try RowFilter(recorded, in: queries.catalogue)
+        filter.attributes = try RowFilter(recorded, in: traffic.catalogue)
         filter.list = try await listedPorts()
         if let name = live.first?.name {
             filter.list = try await livePorts(
-                of: agents, matching: RowFilter(live, in: queries.catalogue), among: filter.list)
+                of: agents, matching: RowFilter(live, in: traffic.catalogue), among: filter.list)
             request.warnings.add(
                 "'\(name)' selects ports by its current value, so ports that no longer report are left out")
         }
@@ -88,7 +89,9 @@ struct PortParameters {
         }
         var list = PortFilter.List()
         for (name, ifIndexes) in byName {
-            guard case .listed(let addresses, _) = try await resolver.resolve(AgentSelector(listing: [name])),
+            guard
+                case .listed(let addresses, _) = try await resolver.resolve(
+                    AgentSelector(listing: [name]), for: request),
                 !addresses.isEmpty
             else {
                 throw HTTPProblem.badRequest(
@@ -102,8 +105,9 @@ struct PortParameters {
     private func livePorts(of agents: AgentSelector, matching filter: RowFilter, among listed: PortFilter.List?)
         async throws -> PortFilter.List
     {
-        let query = try RowQuery.table(agents: try await resolver.resolve(agents), columns: "ifindex", filter: filter)
-        var rows = try await queries.rows(query, at: queries.now)
+        let query = try RowQuery.table(
+            agents: try await resolver.resolve(agents, for: request), columns: "ifindex", filter: filter)
+        var rows = try await traffic.queries(for: request).rows(query, at: traffic.now)
         var list = PortFilter.List()
         var count = 0
         while let place = try await rows.next()?.place {

@@ -40,7 +40,7 @@ package struct SampleRoutes: Sendable {
                 pathParameters: [.agents], queryParameters: Self.parameters, takesFilters: true,
                 answer: format == .csv ? .text(example: "time,agent,ipsource,bytes,frames") : .file,
                 problems: Route.historyProblems
-            ) { try await export($0, as: format) }.convertingHistoryErrors.joiningFacts(of: labels)
+            ) { try await export($0, as: format) }.convertingHistoryErrors
         }
     }
 
@@ -56,7 +56,7 @@ package struct SampleRoutes: Sendable {
         query.definition.keys.removeAll(where: SampleKey.agent.isWritten)
         let (leading, trailing) = (["time", "agent"], ["bytes", "frames"])
         let columns = leading + KeyColumnNames.of(query.definition.keys, besides: leading + trailing) + trailing
-        let (export, total) = try await traffic.samples(of: query, as: format, columns: columns)
+        let (export, total) = try await traffic.reader(for: request).samples(of: query, as: format, columns: columns)
         request.warn(about: total.caveats)
         request.warn(gaps: total.result.gaps, oneIn: total.result.oneIn)
         let body = ExportBody(export, start: format.header(of: columns) + (try await export.next() ?? []))

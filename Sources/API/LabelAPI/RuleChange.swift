@@ -41,14 +41,14 @@ package struct RuleChange: Sendable {
     package init(_ request: RouteRequest, _ monitor: LabelMonitor, default usual: PastValues) throws {
         self.monitor = monitor
         self.request = request
-        let start = try Self.start(of: request, now: monitor.queries.now.nanoseconds / 1_000_000 + 1)
+        let start = try Self.start(of: request, now: monitor.now.nanoseconds / 1_000_000 + 1)
         let text = request.text("past") ?? (start == nil ? usual : .replace).rawValue
         guard let past = PastValues(rawValue: text) else {
             throw HTTPProblem.invalidParameter("past", "past=\(text): expected fill or replace")
         }
         dating = RuleDating(start: start, onlyFills: past == .fill)
         earlierFacts = monitor.currentFacts()
-        earlierRules = monitor.queries.definitions().labelRules
+        earlierRules = monitor.rules
     }
 
     private static func start(of request: RouteRequest, now: Int64) throws -> Int64? {
@@ -66,7 +66,7 @@ package struct RuleChange: Sendable {
 
     /// Waits for the change to take effect, and warns about the rules that the request has named.
     package func finish(named names: [String]) async throws {
-        let rules = monitor.queries.definitions().labelRules
+        let rules = monitor.rules
         let created = Set(names.filter { earlierRules[$0] == nil })
         let isStored = await monitor.storeRules(named: names, created: created, by: dating)
         await monitor.applyRules()
@@ -96,7 +96,7 @@ package struct RuleChange: Sendable {
         guard let earlierFacts, !names.isEmpty else { return nil }
         let deadline = ContinuousClock.now + Self.reviewTimeMax
         return RuleReview(
-            of: rules, changed: names, dating: dating, facts: earlierFacts, at: monitor.queries.now.nanoseconds,
+            of: rules, changed: names, dating: dating, facts: earlierFacts, at: monitor.now.nanoseconds,
             isOverdue: { ContinuousClock.now >= deadline })
     }
 }

@@ -28,7 +28,7 @@ package struct SelectedDevice: Sendable {
 extension AgentResolver {
     /// Those that `{agents}` and the selector select, including silent switches, ordered by address.
     package func labeledDevices(of request: RouteRequest) async throws -> [SelectedDevice] {
-        let agents = try await resolve(request.agents)
+        let agents = try await resolve(request.agents, for: request)
         guard ![.topology, .edge, .core].contains(agents) else {
             throw HTTPProblem.badRequest("select ALL or a list of agents; label.kind selects ports by their kind")
         }

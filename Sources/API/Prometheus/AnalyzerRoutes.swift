@@ -11,6 +11,7 @@ internal import Queries
 internal import QueryDistribution
 internal import QueryScope
 package import ServerAPI
+internal import TrafficQueries
 
 package struct AnalyzerRoutes: Sendable {
     private let statistics: ServerStatistics
@@ -37,12 +38,12 @@ package struct AnalyzerRoutes: Sendable {
                 + "`sflow_analyzer_stage_counts_total{stage=…,what=…}`, and its current gauges as `sflow_analyzer_stage_present`. "
                 + "`sflow_analyzer_stage_total` contains both, for existing dashboards.",
             answer: .text(example: "sflow_analyzer_agents 22")
-        ) { _ in
-            let destinations = statistics.queries.definitions().names(of: .notification)
+        ) { request in
+            let destinations = statistics.traffic.definitions().names(of: .notification)
             let deliveries = await alerts?.prometheusText(destinations: destinations) ?? ""
             let dependencies = await alerts?.dependencyText() ?? ""
             let losses = await definitions?.prometheusText() ?? ""
-            let server = AnalyzerText(try await statistics.snapshot(process)).text
+            let server = AnalyzerText(try await statistics.snapshot(process, for: request)).text
             let forwarding: String = forwardingText(statistics.forwarding)
             return .text(server + promotionText + forwarding + dependencies + losses + deliveries)
         }
@@ -81,8 +82,8 @@ package struct AnalyzerRoutes: Sendable {
             .get, "\(ExportRoutes.path)/analyzer/txt", needs: .read, group: "Prometheus",
             summary: "Scrape server statistics under their legacy names",
             details: "The members of `/analyzer/json` as `sflow_rt_…`.", answer: .text(example: "sflow_rt_agents 22")
-        ) { _ in
-            let text = try await statistics.snapshot(process).figures.map { figure in
+        ) { request in
+            let text = try await statistics.snapshot(process, for: request).figures.map { figure in
                 let member = figure.name.hasPrefix("sFlow") ? String(figure.name.dropFirst("sFlow".count)) : figure.name
                 let unit = Self.inMilliseconds.contains(member) ? "_ms" : ""
                 let name = PrometheusText.name("\(prefix)rt_\(snakeCase(member))\(unit)")

@@ -8,12 +8,11 @@ internal import Definitions
 package import HTTPRouter
 internal import MetricCatalogue
 internal import Queries
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
 package import TrafficQueries
 
 package struct ExportRoutes: Sendable {
-    private let queries: QueryCoordinator
     private let resolver: AgentResolver
     private let traffic: TrafficService
     /// Defines the flows that scrapes ask for.
@@ -21,17 +20,16 @@ package struct ExportRoutes: Sendable {
     private let configuration: PrometheusRoutes.Configuration
 
     package init(
-        queries: QueryCoordinator, resolver: AgentResolver, traffic: TrafficService, scraped: TemporaryFlows,
+        resolver: AgentResolver, traffic: TrafficService, scraped: TemporaryFlows,
         configuration: PrometheusRoutes.Configuration
     ) {
-        self.queries = queries
         self.resolver = resolver
         self.traffic = traffic
         self.scraped = scraped
         self.configuration = configuration
     }
 
-    private var metrics: MetricResolver { MetricResolver(queries: queries, agents: resolver, traffic: traffic) }
+    private var metrics: MetricResolver { MetricResolver(agents: resolver, traffic: traffic) }
 
     static let path = "/app/prometheus/scripts/export.js"
 
@@ -66,8 +64,8 @@ package struct ExportRoutes: Sendable {
         ) { request in
             let scrape = try FlowScrape(request, agents: try await resolver.agents(of: request))
             let query = scrape.query(try await scraped.nameOrProblem(of: scrape.definition))
-            request.warn(about: await traffic.caveats(of: query, scrape.definition))
-            let found = try await readingHistory { try await traffic.activeFlows(query, at: queries.now) }
+            request.warn(about: await traffic.reader(for: request).caveats(of: query, scrape.definition))
+            let found = try await readingHistory { try await traffic.reader(for: request).activeFlows(query, at: traffic.now) }
             guard let answer = found else { return .text("") }
             return request.reporting(
                 query.mode.uncertainty(of: answer.flows), in: .text(scrape.text(answer, showsType: configuration.showsTypes))
@@ -114,7 +112,7 @@ package struct ExportRoutes: Sendable {
             let labels = PrometheusText.labels([("group", request.parameter("group"))])
             var names: Set<String> = []
             var text = ""
-            for answer in try await queries.metrics(query, at: queries.now) {
+            for answer in try await traffic.queries(for: request).metrics(query, at: traffic.now) {
                 let name = PrometheusText.name(configuration.prefix + answer.term.text)
                 guard case .number(let number)? = answer.value, names.insert(name).inserted else { continue }
                 if configuration.showsTypes {
@@ -136,6 +134,6 @@ package struct ExportRoutes: Sendable {
             takesFilters: true,
             answer: .text(example: #"sflow_ifinoctets{agent="10.0.0.1",datasource="4"} 1503.2"#),
             problems: [400: "invalid agents, metrics or filters"]
-        ) { request in try await PrometheusRoutes(queries: queries, resolver: resolver, configuration: configuration).scrape(request) }
+        ) { request in try await PrometheusRoutes(traffic: traffic, resolver: resolver, configuration: configuration).scrape(request) }
     }
 }

@@ -21,8 +21,8 @@ package enum FabricMetricsRoute {
                 first 10,000.
                 """,
             answer: .text(example: #"sflow_fabric_problems{kind="link_down",severity="critical"} 1"#)
-        ) { _ in
-            let report = await monitor.current()
+        ) { request in
+            let report = await monitor.current(reportingTo: request.completeness)
             let listed = Array(report.problems.prefix(problemsMax))
             return .text(text(report, listing: await alerts?.backdated(listed) ?? listed))
         }

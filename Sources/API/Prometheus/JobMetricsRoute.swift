@@ -1,14 +1,16 @@
 // GPU jobs for Prometheus. Their label is `gpu_job`, because Prometheus sets `job` itself.
 
+internal import APISupport
 internal import FabricHealth
 internal import GPUJobs
 package import GPUMonitoring
 internal import History
 package import HTTPRouter
 internal import Queries
+package import TrafficQueries
 
 package enum JobMetricsRoute {
-    package static func route(_ monitor: GPUJobMonitor) -> Route {
+    package static func route(_ monitor: GPUJobMonitor, _ traffic: TrafficService) -> Route {
         Route(
             .get, "/prometheus/jobs/txt", needs: .read, group: "Prometheus", summary: "GPU jobs",
             details:
@@ -17,12 +19,12 @@ package enum JobMetricsRoute {
                 values are omitted.
                 """,
             answer: .text(example: #"sflow_job_step_seconds{gpu_job="llm-7b"} 4.2"#)
-        ) { _ in
+        ) { request in
             let header = PrometheusText.family(
                 "sflow_jobs_known", help: "0 while the history cannot be read.", type: "gauge")
             do {
-                let report = try await monitor.current()
-                let pauses = try await monitor.pauses(of: report.jobs, in: report)
+                let report = try await monitor.current(reportingTo: request.completeness)
+                let pauses = try await monitor.pauses(of: report.jobs, in: report, traffic.queries(for: request))
                 return .text(header + "sflow_jobs_known 1\n" + text(report, pauses))
             } catch is HistoryError {
                 return .text(header + "sflow_jobs_known 0\n")

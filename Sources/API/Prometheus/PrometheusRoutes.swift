@@ -6,8 +6,9 @@ internal import Definitions
 package import HTTPRouter
 internal import NIOCore
 internal import Queries
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
+package import TrafficQueries
 internal import Transport
 
 package struct PrometheusRoutes: Sendable {
@@ -30,17 +31,17 @@ package struct PrometheusRoutes: Sendable {
     static let part = Route.Parameter(
         "part", "Return only this partition of the agents, to split a large scrape: see `/prometheus/sd`.", example: "3/8")
 
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
     private let resolver: AgentResolver
     private let configuration: Configuration
 
-    package init(queries: QueryCoordinator, resolver: AgentResolver, configuration: Configuration) {
-        self.queries = queries
+    package init(traffic: TrafficService, resolver: AgentResolver, configuration: Configuration) {
+        self.traffic = traffic
         self.resolver = resolver
         self.configuration = configuration
     }
 
-    private var nameChecker: NameChecker { NameChecker(queries) }
+    private var nameChecker: NameChecker { NameChecker(traffic) }
 
     package var routes: [Route] { [agentMetrics] }
 
@@ -64,7 +65,7 @@ package struct PrometheusRoutes: Sendable {
         let agents = try await resolver.agents(of: request)
         let (columns, filter) = try understanding {
             (
-                try RowQuery.Columns(request.parameter("metrics"), in: queries.catalogue),
+                try RowQuery.Columns(request.parameter("metrics"), in: traffic.catalogue),
                 try nameChecker.filter(request, except: [Self.part.name])
             )
         }
@@ -77,23 +78,23 @@ package struct PrometheusRoutes: Sendable {
         }
         nameChecker.warnIfUnknown(columns, in: request)
         await nameChecker.warnAboutFilters(in: request, except: [Self.part.name])
-        let names = try await metricNames(columns)
+        let names = try await metricNames(columns, for: request)
         let scrape = Scrape(
-            queries: queries, configuration: configuration, agents: agents, part: wantedPart, filter: filter, metrics: names,
-            instant: queries.now)
+            queries: traffic.queries(for: request), configuration: configuration, agents: agents, part: wantedPart, filter: filter,
+            metrics: names, instant: traffic.now)
         try await scrape.begin()
         return .text(HTTPBodyStream { try await scrape.next() })
     }
 
     /// Names of the metrics in a scrape. The lines of one metric must be consecutive, so each metric is queried separately.
-    private func metricNames(_ columns: RowQuery.Columns) async throws -> [MetricReference] {
+    private func metricNames(_ columns: RowQuery.Columns, for request: RouteRequest) async throws -> [MetricReference] {
         switch columns {
         case .anyOf(let metrics): return metrics
         case .all, .table:
             // Leave out flow metrics: each definition would add a series per port, and scrapes request "all" every few seconds.
-            let flows = queries.definitions().flows
-            let names = try await queries.gather(MetricArrivalQuery(), at: queries.now).byName.keys.sorted()
-            return try names.filter { flows[$0] == nil }.map { try MetricReference($0, in: queries.catalogue) }
+            let flows = traffic.definitions().flows
+            let names = try await traffic.queries(for: request).gather(MetricArrivalQuery(), at: traffic.now).byName.keys.sorted()
+            return try names.filter { flows[$0] == nil }.map { try MetricReference($0, in: traffic.catalogue) }
         }
     }
 }

@@ -1,18 +1,20 @@
 // Service discovery for Prometheus (`http_sd_configs`): divides the scrape of a large data centre into parts.
 
+internal import APISupport
 package import HTTPRouter
 internal import JSON
 internal import Queries
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
 internal import ShardEngine
+package import TrafficQueries
 internal import Transport
 
 package enum ScrapeTargets {
     /// Number of data sources that a scrape should have at most. Nine metrics of so many are some 8 MB.
     private static let sourcesMax = 50_000
 
-    package static func route(_ queries: QueryCoordinator, indent: Int) -> Route {
+    package static func route(_ traffic: TrafficService, indent: Int) -> Route {
         Route(
             .get, "/prometheus/sd", needs: .read, group: "Prometheus",
             summary: "Get targets for Prometheus HTTP service discovery",
@@ -26,7 +28,7 @@ package enum ScrapeTargets {
                 """,
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#)
         ) { request in
-            let agents = try await queries.gather(AgentQuery(agents: .all), at: queries.now)
+            let agents = try await traffic.queries(for: request).gather(AgentQuery(agents: .all), at: traffic.now)
             let sources = agents.reduce(0) { $0 + max($1.flow.dataSources, $1.counter.dataSources) }
             let address = request.http.headers["host"] ?? "localhost"
             return .json(indent: indent) { json in

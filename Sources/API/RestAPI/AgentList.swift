@@ -8,6 +8,7 @@ internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import ShardEngine
+internal import TrafficQueries
 
 enum AgentList {
     private enum Order: String, CaseIterable {
@@ -79,13 +80,14 @@ enum AgentList {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    static func totals(_ queries: QueryCoordinator, indent: Int) -> Route {
+    static func totals(_ traffic: TrafficService, indent: Int) -> Route {
         Route(
             .get, "/agents/totals/json", needs: .read, group: "Agents", summary: "Get the totals of all agents",
             details: "Weir extension. The numbers of `agents` and `dataSources`, and of received and lost datagrams.",
             answer: .object
-        ) { _ in
-            let totals = try await queries.gather(AgentCensusQuery(listing: nil), at: queries.now).totals
+        ) { request in
+            let totals = try await traffic.queries(for: request).gather(AgentCensusQuery(listing: nil), at: traffic.now)
+                .totals
             let body = JSONValue.members([
                 "agents": .number(Double(totals.agents)), "dataSources": .number(Double(totals.dataSources)),
                 "sFlowDatagramsReceived": .number(Double(totals.received)),

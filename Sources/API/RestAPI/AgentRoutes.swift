@@ -10,13 +10,14 @@ internal import QueryDistribution
 internal import QueryScope
 internal import SFlow
 internal import ShardEngine
+internal import TrafficQueries
 
 struct AgentRoutes: Sendable {
-    let queries: QueryCoordinator
+    let traffic: TrafficService
     let resolver: AgentResolver
     let indent: Int
 
-    var routes: [Route] { [agents, AgentList.totals(queries, indent: indent), dataSources, dataSource] }
+    var routes: [Route] { [agents, AgentList.totals(traffic, indent: indent), dataSources, dataSource] }
 
     private var agents: Route {
         Route(
@@ -33,11 +34,11 @@ struct AgentRoutes: Sendable {
         ) { request in
             let names = request.values("agent")
             let selector = try await resolver.restrict(names.isEmpty ? .all : AgentSelector(listing: names), toLabelsOf: request)
-            let instant = queries.now
-            var all = try await queries.gather(AgentQuery(agents: selector), at: instant)
-            all.addConfiguredNames(from: queries.definitions().assignedNames, queries.definitions().topology)
+            let instant = traffic.now
+            var all = try await traffic.queries(for: request).gather(AgentQuery(agents: selector), at: instant)
+            all.addConfiguredNames(from: traffic.definitions().assignedNames, traffic.definitions().topology)
             let (agents, count) = try AgentList.select(all, request)
-            let shared = try await queries.gather(AgentSharingQuery(agents: selector), at: instant)
+            let shared = try await traffic.queries(for: request).gather(AgentSharingQuery(agents: selector), at: instant)
             let sharing = Dictionary(shared.map { ($0.agent, $0) }) { first, _ in first }
             return .json(indent: indent) { json in
                 json.object { json in
@@ -114,7 +115,7 @@ struct AgentRoutes: Sendable {
             problems: [400: "invalid agents"]
         ) { request in
             let selector = try await resolver.agents(of: request)
-            let (sources, count) = try await queries.items(of: DataSourceQuery.self, at: selector, request.page())
+            let (sources, count) = try await traffic.queries(for: request).items(of: DataSourceQuery.self, at: selector, request.page())
             return .json(indent: indent) { json in
                 json.array { json in
                     for source in sources { json.element { $0.object { write(source, &$0) } } }
@@ -146,12 +147,12 @@ struct AgentRoutes: Sendable {
             ],
             answer: .json(schema: #"{"type":"object"}"#), problems: [404: "the agent has sent no samples for this data source"]
         ) { request in
-            let selector = try await resolver.resolve(AgentSelector(listing: [request.parameter("agent")])),
+            let selector = try await resolver.resolve(AgentSelector(listing: [request.parameter("agent")]), for: request),
                 name = request.parameter("source")
-            let instant = queries.now
-            let sampling = try await queries.gather(DataSourceQuery(agents: selector), at: instant)
+            let instant = traffic.now
+            let sampling = try await traffic.queries(for: request).gather(DataSourceQuery(agents: selector), at: instant)
                 .first { $0.source.description == name }
-            let polling = try await queries.gather(PollingQuery(agents: selector), at: instant)
+            let polling = try await traffic.queries(for: request).gather(PollingQuery(agents: selector), at: instant)
                 .first { $0.source.description == name }
             guard sampling != nil || polling != nil else {
                 throw HTTPProblem.notFound(

@@ -18,13 +18,12 @@ internal import TrafficQueries
 internal import Transport
 
 struct FlowRoutes: Sendable {
-    let queries: QueryCoordinator
     let resolver: AgentResolver
     let flowResolver: FlowResolver
     let traffic: TrafficService
     let indent: Int
 
-    private var nameChecker: NameChecker { NameChecker(queries) }
+    private var nameChecker: NameChecker { NameChecker(traffic) }
 
     var routes: [Route] { [keys, keyDescriptions, active, value, locations] }
 
@@ -39,9 +38,9 @@ struct FlowRoutes: Sendable {
             details:
                 "Each key with the milliseconds since it was last seen, accurate to 30 seconds. A rare key may take minutes to appear.",
             answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"integer"}}"#)
-        ) { _ in
-            let instant = queries.now
-            let arrivals = try await queries.gather(KeyArrivalQuery(), at: Instant(nanoseconds: 0)).byName
+        ) { request in
+            let instant = traffic.now
+            let arrivals = try await traffic.queries(for: request).gather(KeyArrivalQuery(), at: Instant(nanoseconds: 0)).byName
             return .json(indent: indent) { json in
                 json.object { json in
                     for (name, arrival) in arrivals.sorted(by: { $0.key < $1.key }) {
@@ -91,16 +90,17 @@ struct FlowRoutes: Sendable {
         ) { request in
             let query = try activeQuery(request, agents: try await resolver.agents(of: request))
             nameChecker.warnIfUnknown([query.flow], of: .flow, in: request)
-            if let definition = queries.definitions().flows[query.flow] {
+            if let definition = traffic.definitions().flows[query.flow] {
                 await flowResolver.warnAboutMissingDatabases(of: definition, in: request)
             }
-            request.warn(about: await traffic.caveats(of: query))
-            let instant = queries.now
-            let answer = try await readingHistory { try await traffic.activeFlows(query, at: instant) }
+            let reader = traffic.reader(for: request)
+            request.warn(about: await reader.caveats(of: query))
+            let instant = traffic.now
+            let answer = try await readingHistory { try await reader.activeFlows(query, at: instant) }
             if answer?.isTruncated == true, query.maxFlows == ActiveFlowsQuery.maxFlowsMax {
                 request.warnings.add("only the \(query.maxFlows) largest flows are listed; select fewer agents, or add a filter")
             }
-            let errors = try request.isSet("error") ? try await errors(of: answer?.flows ?? [], query, at: instant) : nil
+            let errors = try request.isSet("error") ? try await errors(of: answer?.flows ?? [], query, at: instant, reader) : nil
             let response = HTTPResponse.json(indent: indent) { json in
                 json.array { json in
                     guard let answer else { return }
@@ -121,18 +121,15 @@ struct FlowRoutes: Sendable {
             mode: try request.aggregationMode ?? .max, keyFilter: request.values("filter").last)
     }
 
-    private func errors(of flows: [ActiveFlowAnswer], _ query: ActiveFlowsQuery, at instant: Instant)
+    private func errors(of flows: [ActiveFlowAnswer], _ query: ActiveFlowsQuery, at instant: Instant, _ reader: TrafficReader)
         async throws -> [Double?]
     {
-        guard let definition = queries.definitions().flows[query.flow] else { return flows.map { _ in nil } }
-        let isMean = query.mode == .avg && !queries.isFabricWide(query.flow)
+        guard let definition = traffic.definitions().flows[query.flow] else { return flows.map { _ in nil } }
+        let isMean = query.mode == .avg && !definition.isFabricWide
         let rates = flows.map { (key: $0.key, rate: $0.value * (isMean ? Double($0.tally.count) : 1)) }
         // Gaps in the history do not make the live result partial.
-        return try await Completeness.$current.withValue(nil) {
-            try await readingHistory {
-                try await queries.history.errors(of: rates, definition, agents: query.agents, at: instant.nanoseconds)
-            }
-        }
+        let history = reader.ignoringGaps.withCurrentFacts.history
+        return try await readingHistory { try await history.errors(of: rates, definition, agents: query.agents, at: instant.nanoseconds) }
     }
 
     /// - Parameter error: nil unless it was requested.
@@ -162,19 +159,20 @@ struct FlowRoutes: Sendable {
             queryParameters: [Self.key], answer: .json(schema: #"{"type":"number"}"#),
             problems: [400: "the key parameter is missing", 404: "flow not found at this data source"]
         ) { request in
-            let place = try understanding { try MetricReference(request.parameter("flow"), in: queries.catalogue) }
+            let place = try understanding { try MetricReference(request.parameter("flow"), in: traffic.catalogue) }
             guard let source = place.source else {
                 throw HTTPProblem.badRequest("'\(request.parameter("flow"))' does not specify a data source: use the form 22.name")
             }
-            if source == Place.fabric.source, queries.isFabricWide(place.metric.name) {
-                let value = try await queries.fabricValue(of: place.metric.name, key: requiredKey(request), at: queries.now)
+            if source == Place.fabric.source, traffic.queries(for: request).isFabricWide(place.metric.name) {
+                let value = try await traffic.queries(for: request).fabricValue(
+                    of: place.metric.name, key: requiredKey(request), at: traffic.now)
                 guard let value else { throw HTTPProblem.notFound("flow not found at any edge port") }
                 return .json(indent: indent) { $0.number(value) }
             }
             let query = FlowLocationQuery(
-                agents: try await resolver.resolve(AgentSelector(listing: [request.parameter("agent")])), flow: place.metric.name,
-                keyText: try requiredKey(request))
-            let found = try await queries.gather(query, at: queries.now)
+                agents: try await resolver.resolve(AgentSelector(listing: [request.parameter("agent")]), for: request),
+                flow: place.metric.name, keyText: try requiredKey(request))
+            let found = try await traffic.queries(for: request).gather(query, at: traffic.now)
             guard let location = found?.first(where: { $0.place.source == source }) else {
                 throw HTTPProblem.notFound("flow not found at this data source")
             }
@@ -193,8 +191,8 @@ struct FlowRoutes: Sendable {
             let query = FlowLocationQuery(
                 agents: try await resolver.agents(of: request),
                 flow: request.parameter("name"), keyText: try requiredKey(request))
-            let instant = queries.now
-            guard let found = try await queries.gather(query, at: instant) else {
+            let instant = traffic.now
+            guard let found = try await traffic.queries(for: request).gather(query, at: instant) else {
                 throw HTTPProblem.notFound("unknown flow definition '\(query.flow)'; see /flow/json")
             }
             let page = try request.page()

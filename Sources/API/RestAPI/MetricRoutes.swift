@@ -12,12 +12,11 @@ internal import ShardEngine
 internal import TrafficQueries
 
 struct MetricRoutes: Sendable {
-    let queries: QueryCoordinator
     let resolver: AgentResolver
     let traffic: TrafficService
     let indent: Int
 
-    private var metrics: MetricResolver { MetricResolver(queries: queries, agents: resolver, traffic: traffic) }
+    private var metrics: MetricResolver { MetricResolver(agents: resolver, traffic: traffic) }
 
     var routes: [Route] { [names, agent, statistics] }
 
@@ -26,9 +25,9 @@ struct MetricRoutes: Sendable {
             .get, "/metrics/json", needs: .read, group: "Metrics", summary: "List the available metrics",
             details: "Each metric with the milliseconds since any data source last updated it.",
             answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"integer"}}"#)
-        ) { _ in
-            let instant = queries.now
-            let arrivals = try await queries.gather(MetricArrivalQuery(), at: instant).byName
+        ) { request in
+            let instant = traffic.now
+            let arrivals = try await traffic.queries(for: request).gather(MetricArrivalQuery(), at: instant).byName
             return .json(indent: indent) { json in
                 json.object { json in
                     for (name, arrival) in arrivals.sorted(by: { $0.key < $1.key }) {
@@ -48,12 +47,12 @@ struct MetricRoutes: Sendable {
             problems: [404: "agent not found"]
         ) { request in
             let name = request.parameter("agent")
-            let instant = queries.now
-            guard let agent = try await resolver.agent(name) else {
+            let instant = traffic.now
+            guard let agent = try await resolver.agent(name, for: request) else {
                 throw HTTPProblem.notFound("unknown agent '\(name)'; see /agents/json")
             }
             let one = AgentSelector.listed(addresses: [agent.address], names: [])
-            let rows = try await queries.rows(RowQuery(agents: one, columns: .all, filter: .none), at: instant)
+            let rows = try await traffic.queries(for: request).rows(RowQuery(agents: one, columns: .all, filter: .none), at: instant)
             return .json(RowStream(rows, format: AgentFormat(indent: indent)).body)
         }
     }
@@ -74,8 +73,8 @@ struct MetricRoutes: Sendable {
             answer: .json(schema: APISchemas.metricArray), problems: [400: "invalid agents, metrics or filters"]
         ) { request in
             let query = try await metrics.query(of: request)
-            let instant = queries.now
-            let answers = try await queries.metrics(query, at: instant)
+            let instant = traffic.now
+            let answers = try await traffic.queries(for: request).metrics(query, at: instant)
             return .json(indent: indent) { json in
                 json.array { json in
                     for answer in answers { json.element { $0.metric(answer, at: instant) } }

@@ -3,16 +3,16 @@
 
 package import APISupport
 package import HTTPRouter
-package import QueryDistribution
+internal import QueryDistribution
 package import TrafficQueries
 
 package enum RestAPI {
     package static func routes(
-        queries: QueryCoordinator, resolver: AgentResolver, flowResolver: FlowResolver, traffic: TrafficService, indent: Int
+        resolver: AgentResolver, flowResolver: FlowResolver, traffic: TrafficService, indent: Int
     ) -> [Route] {
-        AgentRoutes(queries: queries, resolver: resolver, indent: indent).routes
-            + MetricRoutes(queries: queries, resolver: resolver, traffic: traffic, indent: indent).routes
-            + TableRoutes(queries: queries, resolver: resolver, traffic: traffic, indent: indent).routes
-            + FlowRoutes(queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent).routes
+        AgentRoutes(traffic: traffic, resolver: resolver, indent: indent).routes
+            + MetricRoutes(resolver: resolver, traffic: traffic, indent: indent).routes
+            + TableRoutes(resolver: resolver, traffic: traffic, indent: indent).routes
+            + FlowRoutes(resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent).routes
     }
 }

@@ -14,12 +14,11 @@ internal import TrafficQueries
 internal import Transport
 
 struct TableRoutes: Sendable {
-    let queries: QueryCoordinator
     let resolver: AgentResolver
     let traffic: TrafficService
     let indent: Int
 
-    private var nameChecker: NameChecker { NameChecker(queries) }
+    private var nameChecker: NameChecker { NameChecker(traffic) }
 
     var routes: [Route] { [table, dump] }
 
@@ -46,14 +45,14 @@ struct TableRoutes: Sendable {
             let query = try understanding {
                 try RowQuery.table(
                     agents: agents, columns: request.parameter("metrics"),
-                    filter: try nameChecker.filter(request, except: request.optionNames), in: queries.catalogue)
+                    filter: try nameChecker.filter(request, except: request.optionNames), in: traffic.catalogue)
             }
             nameChecker.warnIfUnknown(query.columns, in: request)
-            request.warn(about: await traffic.caveats(ofFlowsAmong: query.columns.listedNames, at: agents))
+            request.warn(about: await traffic.reader(for: request).caveats(ofFlowsAmong: query.columns.listedNames, at: agents))
             await nameChecker.warnAboutFilters(in: request, except: request.optionNames)
-            let instant = queries.now
+            let instant = traffic.now
             let format = TableFormat(instant: instant, indent: indent)
-            return .json(RowStream(try await queries.rows(query, at: instant), format: format).body)
+            return .json(RowStream(try await traffic.queries(for: request).rows(query, at: instant), format: format).body)
         }
     }
 
@@ -72,16 +71,16 @@ struct TableRoutes: Sendable {
             let agents = try await resolver.restrict(resolver.agents(of: request), toPart: request.part)
             let (columns, filter) = try understanding {
                 (
-                    try RowQuery.Columns(request.parameter("metrics"), in: queries.catalogue),
+                    try RowQuery.Columns(request.parameter("metrics"), in: traffic.catalogue),
                     try nameChecker.filter(request, except: request.optionNames)
                 )
             }
             nameChecker.warnIfUnknown(columns, in: request)
-            request.warn(about: await traffic.caveats(ofFlowsAmong: columns.listedNames, at: agents))
+            request.warn(about: await traffic.reader(for: request).caveats(ofFlowsAmong: columns.listedNames, at: agents))
             await nameChecker.warnAboutFilters(in: request, except: request.optionNames)
             let metrics: [MetricReference]? = if case .anyOf(let metrics) = columns { metrics } else { nil }
             let objects = TextQuery(agents: agents, filter: filter, form: .objects(of: metrics, indent: indent))
-            let dump = Dump(try await queries.text(objects, at: queries.now), indent: indent)
+            let dump = Dump(try await traffic.queries(for: request).text(objects, at: traffic.now), indent: indent)
             return .json(HTTPBodyStream { try await dump.next() })
         }
     }

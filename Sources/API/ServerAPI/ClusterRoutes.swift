@@ -11,6 +11,7 @@ internal import QueryDistribution
 internal import ResponseCodes
 internal import ShardEngine
 internal import Synchronization
+internal import TrafficQueries
 package import Transport
 
 package enum ClusterRoutes {
@@ -65,8 +66,8 @@ package enum ClusterRoutes {
                 primary and its replica. `load` is averaged over at least the last second.
                 """,
             answer: .json(schema: ClusterStatus.schema)
-        ) { _ in
-            let books = try await statistics.queries.gather(ShardStatisticsQuery(), at: statistics.queries.now)
+        ) { request in
+            let books = try await statistics.traffic.queries(for: request).gather(ShardStatisticsQuery(), at: statistics.traffic.now)
             let ingest = statistics.ingest()
             let counters = books.counters
             let samples = counters.flowSamples + counters.counterSamples + counters.notifications + counters.namedSamples

@@ -76,8 +76,8 @@ package struct ServerRoutes: Sendable {
                 each forwarding definition and tenant. `jobs` has the last run, duration and error of each background job.
                 """,
             answer: .json(schema: #"{"type":"object","additionalProperties":true}"#)
-        ) { _ in
-            let snapshot = try await statistics.snapshot(process)
+        ) { request in
+            let snapshot = try await statistics.snapshot(process, for: request)
             let nodes = cluster.map { ClusterStatus($0).members }
             return .json(indent: indent) { snapshot.write(&$0, nodes: nodes, forwarding: statistics.forwarding, jobs: jobs()) }
         }

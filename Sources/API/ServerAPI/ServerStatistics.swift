@@ -3,15 +3,17 @@
 internal import APISupport
 package import Daemon
 package import EventLogs
+package import HTTPRouter
 package import Ingest
 package import Membership
 internal import Queries
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
+package import TrafficQueries
 package import Transport
 
 package struct ServerStatistics: Sendable {
-    package let queries: QueryCoordinator
+    package let traffic: TrafficService
     private let events: EventLog
     /// `<major>.<minor>-<build>`
     let version: String
@@ -23,10 +25,10 @@ package struct ServerStatistics: Sendable {
     package var forwardingReports: @Sendable () -> [ForwardingStatistics] = { [] }
 
     package init(
-        queries: QueryCoordinator, events: EventLog, version: String, started: Int64,
+        traffic: TrafficService, events: EventLog, version: String, started: Int64,
         ingest: @escaping @Sendable () -> IngestCounters.Snapshot
     ) {
-        self.queries = queries
+        self.traffic = traffic
         self.events = events
         self.version = version
         self.started = started
@@ -35,12 +37,13 @@ package struct ServerStatistics: Sendable {
 
     /// What has been forwarded to each collector and tenant.
     package var forwarding: [ForwardingStatistics] {
-        queries.definitions().forwardingStatistics(in: forwardingReports())
+        traffic.definitions().forwardingStatistics(in: forwardingReports())
     }
 
-    package func snapshot(_ process: ProcessStatistics) async throws -> AnalyzerSnapshot {
-        let counters: ShardBooks = try await queries.gather(ShardStatisticsQuery(), at: queries.now)
-        let dropped: Dropped = try await queries.gather(DropQuery(), at: queries.now)
+    package func snapshot(_ process: ProcessStatistics, for request: RouteRequest) async throws -> AnalyzerSnapshot {
+        let counters: ShardBooks = try await traffic.queries(for: request).gather(
+            ShardStatisticsQuery(), at: traffic.now)
+        let dropped: Dropped = try await traffic.queries(for: request).gather(DropQuery(), at: traffic.now)
         return AnalyzerSnapshot(
             books: counters, dropped: dropped, events: events, ingest: ingest(), http: http(),
             process: process.sample(), version: version)

@@ -13,6 +13,9 @@ package protocol ShardHost: Sendable {
     /// What its process has dropped lately to save memory, and answers lack; nil for nothing.
     var recentlyDropped: Dropped? { get }
 
+    /// The same host, which notes there what its responses say that they lack.
+    func reporting(to completeness: Completeness?) -> any ShardHost
+
     func measure(_ query: MetricQuery, at instant: Instant) async throws -> any Measurement
     func rows(_ query: RowQuery, at instant: Instant) -> any RowSource
     func text(_ query: TextQuery, at instant: Instant) -> any TextSource
@@ -24,6 +27,7 @@ package protocol ShardHost: Sendable {
 extension ShardHost {
     package var alternatives: [any ShardHost] { [] }
     package var recentlyDropped: Dropped? { nil }
+    package func reporting(to completeness: Completeness?) -> any ShardHost { self }
 }
 
 /// The hosts for a query, which together have all shards that are available.

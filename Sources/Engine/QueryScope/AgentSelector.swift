@@ -45,6 +45,9 @@ package enum AgentSelector: Hashable, Sendable {
     /// Whether selecting an agent selects all of its rows.
     package var selectsAllSources: Bool { base != .edge && base != .core && restriction.isOfAgentsOnly }
 
+    /// Whether it selects by the links of the topology, which change over time.
+    package var dependsOnLinks: Bool { [.topology, .edge, .core].contains(base) }
+
     /// The names that select an agent with this host name.
     package static func spellings(of hostName: String) -> [String] {
         let name = HostName(hostName)

@@ -4,9 +4,6 @@
 internal import Synchronization
 
 package final class Completeness: Sendable {
-    /// The object for the current request; nil when nobody needs to know.
-    @TaskLocal package static var current: Completeness?
-
     package struct Share: Hashable, Sendable {
         /// Number of shards that contributed, and of all shards.
         package var answered: Int, all: Int
@@ -29,10 +26,17 @@ package final class Completeness: Sendable {
     package func note(answered: Int, of all: Int, warming: Int, wrongClocks: Int = 0) {
         state.withLock { share in
             let warming = max(warming, share?.warming ?? 0)
+            let wrongClocks = max(wrongClocks, share?.wrongClocks ?? 0)
             share?.warming = warming
+            share?.wrongClocks = wrongClocks
             if let known = share, known.all - known.answered >= all - answered { return }
             share = Share(answered: answered, all: all, warming: warming, wrongClocks: wrongClocks)
         }
+    }
+
+    /// Adopts the share of a result that was computed earlier, or for another request.
+    package func note(_ share: Share) {
+        note(answered: share.answered, of: share.all, warming: share.warming, wrongClocks: share.wrongClocks)
     }
 
     /// The highest number of ingest nodes of which a contributing worker may lack datagrams.

@@ -144,7 +144,7 @@ struct AlertDetails: Sendable {
         guard alert.rule.source == .threshold, let threshold = set.thresholds[alert.rule.name] else { return nil }
         let isTotal = threshold.aggregation != nil && !threshold.byFlow
         guard isTotal, let flow = set.flows[threshold.metric], !flow.dropped else { return nil }
-        return fabric.traffic.scope(of: threshold).map { ($0, flow.sampleFilter) }
+        return fabric.traffic.reader(as: .job, completeness: nil).scope(of: threshold).map { ($0, flow.sampleFilter) }
     }
 
     private func topFlows(of alert: Incident, in set: DefinitionSet, at instant: Instant) async -> [Incident.Flow] {

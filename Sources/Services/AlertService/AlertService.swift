@@ -7,9 +7,10 @@
 // same IDs; none is lost.
 
 package import Alerts
-package import Bytes
+internal import Bytes
 package import Clocks
 internal import Definitions
+internal import History
 internal import Labels
 package import Logging
 internal import Monitors
@@ -18,7 +19,6 @@ internal import QueryDistribution
 package import RecordStorage
 internal import ShardEngine
 package import Supervision
-internal import Synchronization
 
 package actor AlertService: PersistentService {
     package var persistence: Persistence
@@ -47,8 +47,8 @@ package actor AlertService: PersistentService {
     /// does.
     private var orphans: [Incident] = []
     private var evaluationCount = 0, standbyCount = 0
-    private let knownOutages = Mutex<[Range<Int64>]>([])
-    private let knownSilences = Mutex<[IPAddress: [Range<Int64>]]>([:])
+    /// Queries report them as gaps.
+    private let outages: KnownOutages
     /// The data time with the clock's elapsed time, when the data time last changed.
     private var lastChange: (data: Int64, elapsed: Duration)
 
@@ -64,6 +64,7 @@ package actor AlertService: PersistentService {
         logger: Logger
     ) {
         self.sources = sources
+        outages = sources.queries.history.outages
         self.notifier = notifier
         self.leader = leader
         self.clock = clock
@@ -79,10 +80,6 @@ package actor AlertService: PersistentService {
     package var firing: [Incident] { open.filter { !$0.isMuted && !$0.recipients.isEmpty }.reversed() }
     package var open: [Incident] { tracker.active.filter { $0.end == nil && !incomplete.contains($0.id) } }
     package var suppressedCount: Int { tracker.suppressedCount }
-    /// The periods in which Weir did not receive all datagrams. Followers have them too.
-    package nonisolated var outages: [Range<Int64>] { knownOutages.withLock { $0 } }
-    /// The periods in which switches sent nothing, by agent address. Followers have them too.
-    package nonisolated var silences: [IPAddress: [Range<Int64>]] { knownSilences.withLock { $0 } }
 
     package func dependencies() async -> [Dependency] { await sources.dependencies() }
 
@@ -189,7 +186,7 @@ package actor AlertService: PersistentService {
         }
         tracker.conclude(recoveries, at: now)
         giveUpUndelivered(at: now)
-        knownOutages.withLock { [outages = tracker.outages] in $0 = outages }
+        outages.ofCollector = tracker.outages
         writeBehind()
         dispatch()
         try await reportStoreFailure(on: clock)
@@ -273,10 +270,10 @@ package actor AlertService: PersistentService {
         defer { standbyCount += 1 }
         guard standbyCount % 10 == 0 else { return }
         Task {
-            guard let outages = try? await storage.readOutages(), standbyCount > 0 else { return }
-            knownOutages.withLock { $0 = outages }
+            guard let stored = try? await storage.readOutages(), standbyCount > 0 else { return }
+            outages.ofCollector = stored
             guard let silences = try? await storage.readSilences(), standbyCount > 0 else { return }
-            knownSilences.withLock { $0 = silences }
+            outages.ofAgents = silences
         }
     }
 
@@ -295,7 +292,7 @@ package actor AlertService: PersistentService {
             tracker.restore(orphans.filter { $0.end != nil && $0.recipients.isEmpty }, needsStoring: true, at: now)
             tracker.restore(found.stored, at: now)
             tracker.restore(found.migrated + orphans, needsStoring: true, at: now)
-            knownSilences.withLock { [silences = tracker.silences] in $0 = silences }
+            outages.ofAgents = tracker.silences
             restored = RestoredSymptoms(of: tracker.active)
             orphans = []
             isDamaged = found.isDamaged
@@ -311,8 +308,8 @@ package actor AlertService: PersistentService {
             dispatch()
         }
         let changes = tracker.takeChanges()
-        if !changes.isEmpty { knownSilences.withLock { [silences = tracker.silences] in $0 = silences } }
+        if !changes.isEmpty { outages.ofAgents = tracker.silences }
         try await storage.write(changes, outages: tracker.outages)
-        try await storage.write(silences: silences)
+        try await storage.write(silences: outages.ofAgents)
     }
 }

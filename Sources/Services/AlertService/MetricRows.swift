@@ -24,12 +24,12 @@ struct MetricRows {
         let keys = Set(locations.map(MetricRows.key))
         let completeness = Completeness()
         guard !agents.isEmpty else { return }
-        let found = try? await Completeness.$current.withValue(completeness) {
+        func read() async throws -> [String: Row] {
             let columns = try [metric, "ifindex"].map { try MetricReference($0, in: queries.catalogue) }
             let query = RowQuery(
                 agents: .listed(addresses: agents, names: []), columns: .anyOf(columns), filter: .none,
                 wantsLabels: true)
-            var merged = try await queries.rows(query, at: instant)
+            var merged = try await queries.reporting(to: completeness).rows(query, at: instant)
             var found: [String: Row] = [:]
             while let row = try await merged.next() {
                 let key = "\(row.place.agent) \(row.place.source)"
@@ -37,7 +37,7 @@ struct MetricRows {
             }
             return found
         }
-        guard let found, allowsPartial || completeness.share?.isComplete ?? true else { return nil }
+        guard let found = try? await read(), allowsPartial || completeness.share?.isComplete ?? true else { return nil }
         rows = found
     }
 

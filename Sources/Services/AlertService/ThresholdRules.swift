@@ -34,12 +34,9 @@ struct ThresholdRules: Sendable {
         let delayed = thresholds.filter { $0.value.duration > 0 && $0.value.timeout != nil }.map(\.key)
         let completeness = Completeness()
         let all = TriggeredQuery(agents: .all, thresholds: thresholds.map(\.key))
-        let (triggered, exceeded) = await Completeness.$current.withValue(completeness) {
-            (
-                try? await queries.gather(all, at: instant),
-                delayed.isEmpty ? [] : try? await queries.gather(ExceededQuery(thresholds: delayed), at: instant)
-            )
-        }
+        let queries: QueryCoordinator = queries.reporting(to: completeness)
+        let triggered = try? await queries.gather(all, at: instant)
+        let exceeded = delayed.isEmpty ? [] : try? await queries.gather(ExceededQuery(thresholds: delayed), at: instant)
         let measured = await fabric.measured
         let confirmedValues = await fabric.confirmedValues
         let states = Dictionary(grouping: (triggered ?? []) + (await fabric.triggered(all)), by: \.threshold)

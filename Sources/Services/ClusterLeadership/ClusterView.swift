@@ -66,7 +66,7 @@ package final class ClusterView: Sendable {
     /// resolves during warming, so one very slow switch must not extend it further than polls every five minutes do.
     private static let warmingTimeMin = Duration.seconds(60), warmingTimeMax = Duration.seconds(600)
     /// Time after which connections that the map no longer needs are closed; longer than any query waits.
-    private static let lingering = DepartingHistoryHost.lifetime + .seconds(5)
+    private static let lingering = DepartingHistoryNode.lifetime + .seconds(5)
 
     private struct State {
         var map: ShardMap?
@@ -74,9 +74,9 @@ package final class ClusterView: Sendable {
         var newest: ShardMap?
         var hosts = HostSet(hosts: [], shardCount: 0)
         var clients: [ShardMap.Worker: PeerClient] = [:]
-        var historyHosts: [ShardMap.Worker: RemoteHistoryHost] = [:]
+        var historyHosts: [ShardMap.Worker: RemoteHistoryNode] = [:]
         /// By address.
-        var departing: [String: DepartingHistoryHost] = [:]
+        var departing: [String: DepartingHistoryNode] = [:]
         var snapshot: ClusterSnapshot?
         var storeStatus: StoreStatus?
         var secretWarnings: [String] = []
@@ -108,9 +108,9 @@ package final class ClusterView: Sendable {
         }
     }
     /// All workers, also those without shards: history does not move.
-    package var historyHosts: [any HistoryHost] {
+    package var historyHosts: [any HistoryNode] {
         state.withLock { state in
-            let present: [any HistoryHost] = (state.map?.workers ?? []).compactMap { state.historyHosts[$0] }
+            let present: [any HistoryNode] = (state.map?.workers ?? []).compactMap { state.historyHosts[$0] }
             return present + state.departing.values.filter { !$0.isGone }
         }
     }
@@ -204,12 +204,12 @@ package final class ClusterView: Sendable {
             let addresses = Set(map.workers.map(\.address))
             state.departing = state.departing.filter { !$0.value.isGone && !addresses.contains($0.key) }
             for worker in formerWorkers where !addresses.contains(worker.address) {
-                state.departing[worker.address] = state.historyHosts[worker].map(DepartingHistoryHost.init)
+                state.departing[worker.address] = state.historyHosts[worker].map(DepartingHistoryNode.init)
             }
             state.clients = clients
             state.historyHosts = state.historyHosts.filter { clients[$0.key] != nil }
             for (worker, client) in clients where state.historyHosts[worker] == nil {
-                state.historyHosts[worker] = RemoteHistoryHost(client: client, name: worker.name)
+                state.historyHosts[worker] = RemoteHistoryNode(client: client, name: worker.name)
             }
             state.hosts = HostSet(
                 hosts: map.primaries.compactMap { worker, shards in

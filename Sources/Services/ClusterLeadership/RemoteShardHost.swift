@@ -21,12 +21,19 @@ struct RemoteShardHost: ShardHost {
     let epoch: UInt64
     /// Workers with copies of some of the shards, which can answer instead.
     let replicas: [RemoteShardHost]
+    var completeness: Completeness?
 
     var shardCount: Int { shards.count }
     var alternatives: [any ShardHost] { replicas }
 
     /// Time limit for one round of an answer, which normally takes milliseconds. It begins again whenever the worker makes progress.
     private static let deadline = Duration.seconds(3)
+
+    func reporting(to completeness: Completeness?) -> any ShardHost {
+        var host: RemoteShardHost = self
+        host.completeness = completeness
+        return host
+    }
 
     func measure(_ query: MetricQuery, at instant: Instant) async throws -> any Measurement {
         let (stream, measured): (MessageStream, Measured) = try await open(.measure(query), at: instant)
@@ -77,10 +84,10 @@ struct RemoteShardHost: ShardHost {
         let ask = Ask(epoch: epoch, shards: shards, instant: instant, question: question)
         let stream = try await client.open(ClusterPath.ask, sending: ask, within: RemoteShardHost.deadline)
         if let dropped = stream.headers[ClusterPath.droppedField].flatMap(Dropped.init(text:)) {
-            Completeness.current?.note(dropped, by: name)
+            completeness?.note(dropped, by: name)
         }
         if let count = stream.headers[ClusterPath.missingIngestField].flatMap({ Int($0) }) {
-            Completeness.current?.note(missingIngestNodes: count)
+            completeness?.note(missingIngestNodes: count)
         }
         return stream
     }

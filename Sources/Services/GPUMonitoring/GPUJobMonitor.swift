@@ -11,7 +11,7 @@ internal import MetricCatalogue
 package import Monitors
 internal import Queries
 package import QueryDistribution
-internal import QueryScope
+package import QueryScope
 internal import RDMAScans
 internal import SFlow
 internal import ShardEngine
@@ -87,9 +87,9 @@ package actor GPUJobMonitor {
 
     /// The last five minutes.
     /// - Throws: `HistoryError`.
-    package func current() async throws -> JobReport {
+    package func current(reportingTo completeness: Completeness?) async throws -> JobReport {
         if !isRecent(forRequest: true) {
-            let fabricReport = await fabric.current()
+            let fabricReport = await fabric.current(reportingTo: completeness)
             guard fabricReport.survey.hasRDMA || report != nil else {
                 let interval = Self.interval(of: JobTracker.reportLength, until: queries.now.nanoseconds + 1)
                 let analysis = try await JobAnalysis(
@@ -102,31 +102,38 @@ package actor GPUJobMonitor {
             }
         }
         guard let report else { throw HistoryError.busy }
-        if let share { Completeness.current?.note(answered: share.answered, of: share.all, warming: share.warming) }
+        if let share { completeness?.note(share) }
         return report
     }
 
     /// - Parameters:
     ///   - interval: begins before the present, and is at most ``lengthMax`` long.
     ///   - isExact: whether a past interval is read at the finest retained tier.
-    package func report(for interval: Range<Int64>, isExact: Bool) async throws -> JobReport {
+    package func report(for interval: Range<Int64>, isExact: Bool, _ queries: QueryCoordinator) async throws
+        -> JobReport
+    {
         let isCurrent = queries.now.nanoseconds - interval.upperBound < 5 * Self.second
-        if isCurrent, Int64(interval.count) == JobTracker.reportLength { return try await current() }
+        if isCurrent, Int64(interval.count) == JobTracker.reportLength {
+            return try await current(reportingTo: queries.completeness)
+        }
         guard requestCount < Self.requestsMax else { throw HistoryError.busy }
         requestCount += 1
         defer { requestCount -= 1 }
-        if isCurrent { _ = try await current() }
+        if isCurrent { _ = try await current(reportingTo: queries.completeness) }
         return try await requestTurns.report {
             guard isCurrent, await self.report != nil, interval.count <= Self.windowLength else {
-                return try await self.analyze(interval, from: .past, isCurrent: isCurrent, isExact: isExact)
+                return try await self.analyze(interval, from: .past, isCurrent: isCurrent, isExact: isExact, queries)
             }
             return try await self.liveTurns.report {
-                try await self.analyze(interval, from: .live, isCurrent: true, isExact: true)
+                try await self.analyze(interval, from: .live, isCurrent: true, isExact: true, queries)
             }
         }
     }
 
-    private func analyze(_ wanted: Range<Int64>, from source: RDMAScan.Source, isCurrent: Bool, isExact: Bool)
+    private func analyze(
+        _ wanted: Range<Int64>, from source: RDMAScan.Source, isCurrent: Bool, isExact: Bool,
+        _ queries: QueryCoordinator
+    )
         async throws -> JobReport
     {
         let environment = environment(await fabric.report)
@@ -144,13 +151,16 @@ package actor GPUJobMonitor {
     private static func interval(of length: Int64, until end: Int64) -> Range<Int64> { max(0, end - length)..<end }
 
     /// The latest PFC counters of the switches on the paths of some jobs.
-    package func pauses(of jobs: [GPUJob], in report: JobReport) async throws -> PauseRates {
+    package func pauses(of jobs: [GPUJob], in report: JobReport, _ queries: QueryCoordinator) async throws -> PauseRates
+    {
         let switches = Set(jobs.flatMap { $0.pathPorts(in: report.survey).map(\.agent) })
         guard !switches.isEmpty else { return [:] }
         let agents: AgentSelector =
             switches.count <= QueryLimits.agentsMax ? .listed(addresses: switches, names: []) : .all
         var rates = PauseRates()
-        for (place, readings) in try await read(["pfc_requests", "pfc_indications"], of: agents, at: queries.now) {
+        for (place, readings) in try await read(
+            ["pfc_requests", "pfc_indications"], of: agents, at: queries.now, queries)
+        {
             guard case .numbered(let source) = place.source else { continue }
             let sent = fabric.pfcReversed.contains(place.agent) ? 1 : 0
             rates[SwitchPort(place.agent, source.index)] = (readings[sent]?.value, readings[1 - sent]?.value)
@@ -171,12 +181,11 @@ package actor GPUJobMonitor {
         let readings = try await gpuReadings(at: Instant(nanoseconds: now))
         let fabricReport = await fabric.report
         try await directory.refresh()
-        let analysis = try await Completeness.$current.withValue(completeness) {
-            try await queries.history.scanRDMA(in: window, from: .live, isExact: true) { scan in
-                await self.updateHosts(for: scan, fabricReport.survey, readings: readings)
-                return try await JobAnalysis(
-                    scan, interval: interval, self.environment(fabricReport), findsCollisions: true)
-            }
+        let history: HistoryCoordinator = queries.reporting(to: completeness).history
+        let analysis = try await history.scanRDMA(in: window, from: .live, isExact: true) { scan in
+            await self.updateHosts(for: scan, fabricReport.survey, readings: readings)
+            return try await JobAnalysis(
+                scan, interval: interval, self.environment(fabricReport), findsCollisions: true)
         }
         try Task.checkCancellation()
         let report = tracker.update(analysis)
@@ -189,7 +198,8 @@ package actor GPUJobMonitor {
     }
 
     private func gpuReadings(at instant: Instant) async throws -> [IPAddress: GPUReading] {
-        try await read(["nvml_gpu_utilization", "nvml_energy", "nvml_processes"], at: instant).reduce(into: [:]) {
+        try await read(["nvml_gpu_utilization", "nvml_energy", "nvml_processes"], at: instant, queries).reduce(into: [:]
+        ) {
             found, row in
             guard let load = row.readings[0] else { return }
             // The energy is in millijoules.
@@ -199,7 +209,9 @@ package actor GPUJobMonitor {
         }
     }
 
-    private func read(_ metrics: [String], of agents: AgentSelector = .all, at instant: Instant) async throws -> [(
+    private func read(
+        _ metrics: [String], of agents: AgentSelector = .all, at instant: Instant, _ queries: QueryCoordinator
+    ) async throws -> [(
         place: Place, readings: [(value: Double, arrival: Int64)?]
     )] {
         let query = RowQuery(
@@ -233,8 +245,8 @@ private final class RequestedReport: Sendable {
 extension SharedComputation<Turn> {
     fileprivate func report(_ analyze: @escaping @Sendable () async throws -> JobReport) async throws -> JobReport {
         let result = RequestedReport()
-        try await run(.request(ObjectIdentifier(result))) { [completeness = Completeness.current] in
-            let report = try await Completeness.$current.withValue(completeness) { try await analyze() }
+        try await run(.request(ObjectIdentifier(result))) {
+            let report = try await analyze()
             result.report.withLock { $0 = report }
         }
         guard let report = result.report.withLock({ $0 }) else { throw HistoryError.busy }

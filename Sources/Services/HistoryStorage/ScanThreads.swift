@@ -100,12 +100,12 @@ package final class ScanThreads: Sendable {
     ///   - body: gets a function that says whether to stop.
     /// - Throws: `HistoryError.busy` if there are too many scans, or if this one was aborted; ``AbandonedScan``.
     package func run<Response: Sendable>(
-        needsMemory: Bool,
+        as queryClass: QueryClass, needsMemory: Bool,
         _ body: @escaping @Sendable (_ isCancelled: @escaping @Sendable () -> Bool) throws -> Response
     ) async throws -> Response {
         // A replay waits for its step anyway, and a thread costs more than a small request.
         if !needsMemory, ReservedExecutor.ofStep != nil { return try body { false } }
-        let isForJob = QueryClass.current == .job
+        let isForJob = queryClass == .job
         let countMax = isForJob ? ScanThreads.jobCountMax : ScanThreads.countMax
         let admitted = try state.withLock { state in
             guard state.count < countMax, !(needsMemory && state.isSuspended) else { throw HistoryError.busy }

@@ -145,10 +145,7 @@ package actor Protector {
         let query = FloodSampleQuery(SamplePoll(protected: protected, serial: serial, previous: lastPoll))
         let completeness = Completeness()
         lastPoll = instant.nanoseconds
-        let queries = dependencies.queries
-        let batch: SampleBatch? = await Completeness.$current.withValue(completeness) {
-            try? await queries.gather(query, at: instant)
-        }
+        let batch: SampleBatch? = try? await dependencies.queries.reporting(to: completeness).gather(query, at: instant)
         let hasAllShards: Bool = batch != nil && completeness.share.map { $0.isComplete && $0.all > 0 } == true
         let problem: String? =
             if !hasAllShards {

@@ -28,7 +28,7 @@ extension QueryCoordinator {
             hosts = newer
             found = try await ask(hosts, question)
         }
-        Completeness.current?.note(
+        completeness?.note(
             answered: found.shardCount, of: hosts.shardCount, warming: hosts.warmingCount, wrongClocks: hosts.wrongClockCount)
         return found.answers
     }
@@ -58,7 +58,7 @@ extension QueryCoordinator {
             for (host, result) in results {
                 switch result {
                 case .success(let answers):
-                    if let dropped = host.recentlyDropped { Completeness.current?.note(dropped, by: "") }
+                    if let dropped = host.recentlyDropped { completeness?.note(dropped, by: "") }
                     found.answers += answers
                     found.shardCount += host.shardCount
                 case .failure(let error):

@@ -11,12 +11,14 @@ extension QueryCoordinator {
     ) async throws -> [Answer] {
         let replicas: [any ShardHost] = host.alternatives
         let replicatedCount: Int = replicas.reduce(0) { $0 + $1.shardCount }
-        guard replicatedCount > 0, replicatedCount == host.shardCount else { return [try await question(host)] }
-        var (answers, completeness): ([Answer], Completeness) = try await observe([host], question)
-        if completeness.missingIngestNodes > 0, let other = try? await observe(replicas, question) {
-            if other.completeness.missingIngestNodes == 0 { (answers, completeness) = other }
+        guard replicatedCount > 0, replicatedCount == host.shardCount else {
+            return [try await question(host.reporting(to: completeness))]
         }
-        Completeness.current?.include(completeness)
+        var (answers, observed): ([Answer], Completeness) = try await observe([host], question)
+        if observed.missingIngestNodes > 0, let other = try? await observe(replicas, question) {
+            if other.completeness.missingIngestNodes == 0 { (answers, observed) = other }
+        }
+        completeness?.include(observed)
         return answers
     }
 
@@ -24,9 +26,7 @@ extension QueryCoordinator {
         _ hosts: [any ShardHost], _ question: @escaping @Sendable (any ShardHost) async throws -> Answer
     ) async throws -> (answers: [Answer], completeness: Completeness) {
         let completeness: Completeness = Completeness()
-        let answers: [Answer] = try await Completeness.$current.withValue(completeness) {
-            try await askAll(hosts, question)
-        }
+        let answers: [Answer] = try await askAll(hosts.map { $0.reporting(to: completeness) }, question)
         return (answers, completeness)
     }
 }

@@ -17,21 +17,27 @@ package struct QueryCoordinator: Sendable {
     package let catalogue: Catalogue
     let mapWait: Duration
     /// The active definitions, which say how the rates of a flow are combined.
-    package var definitions: @Sendable () -> DefinitionSet = { .empty }
+    package let definitions: @Sendable () -> DefinitionSet
     /// Notified when `hosts` has a newer map.
-    package var hostChanges = ChangeSignal()
-    package var history = HistoryCoordinator(hosts: { [DisabledHistory()] }, now: { 0 })
+    let hostChanges: ChangeSignal
+    /// It has the context of live queries, too.
+    package var history: HistoryCoordinator
 
     /// - Parameters:
     ///   - hosts: returns the hosts for a new query.
     ///   - mapWait: how long a query waits for a map that workers already use. Coordinators get it from the store within
     ///     milliseconds if that is reachable.
     package init(
-        hosts: @escaping @Sendable () -> HostSet, clock: StateClock, catalogue: Catalogue, mapWait: Duration = .seconds(1)
+        hosts: @escaping @Sendable () -> HostSet, clock: StateClock, catalogue: Catalogue,
+        definitions: @escaping @Sendable () -> DefinitionSet = { .empty }, hostChanges: ChangeSignal = ChangeSignal(),
+        history: HistoryCoordinator = .disabled, mapWait: Duration = .seconds(1)
     ) {
         self.hosts = hosts
         self.clock = clock
         self.catalogue = catalogue
+        self.definitions = definitions
+        self.hostChanges = hostChanges
+        self.history = history
         self.mapWait = mapWait
     }
 
@@ -93,8 +99,7 @@ package struct QueryCoordinator: Sendable {
     /// For background jobs, which have no response header for completeness. nil if the query fails.
     package func gatherReportingCompleteness<Query: GatheredQuery>(_ query: Query) async -> (answer: Query.Answer, isComplete: Bool)? {
         let completeness = Completeness()
-        guard let answer = try? await Completeness.$current.withValue(completeness, operation: { try await gather(query, at: now) })
-        else { return nil }
+        guard let answer = try? await reporting(to: completeness).gather(query, at: now) else { return nil }
         return (answer, completeness.share.map { $0.isComplete && $0.all > 0 } ?? false)
     }
 

@@ -18,7 +18,7 @@ package final class ExecutorPool: DatagramSink, Sendable {
     let expiry: Expiry
     let drops = RecentDrops()
     /// nil if no history is recorded.
-    package let history: LocalHistoryHost?
+    package let history: LocalHistoryNode?
     package let workloads = CurrentWorkloads()
 
     /// - Parameters:
@@ -43,7 +43,7 @@ package final class ExecutorPool: DatagramSink, Sendable {
                 }
             }
         }
-        (self.executors, self.history) = (executors, history.map { LocalHistoryHost($0, executors: executors, workloads: workloads) })
+        (self.executors, self.history) = (executors, history.map { LocalHistoryNode($0, executors: executors, workloads: workloads) })
     }
 
     package func accept(_ batches: [DatagramBatch]) {

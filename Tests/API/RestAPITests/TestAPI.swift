@@ -15,6 +15,7 @@ import HTTPRouter
 import Ingest
 import Logging
 import MetricCatalogue
+import Monitors
 import NIOCore
 import Prometheus
 import QueryDistribution
@@ -82,25 +83,24 @@ func withAPI<Result>(
         targets: .init(setTopology: pool.setTopology, setFlows: pool.setFlows),
         reservedMetricNames: Set(Catalogue.standard.names)
     ) { _ in }
-    var queries = QueryCoordinator(hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard)
-    queries.definitions = { definitions.active }
-    let resolver = AgentResolver(queries: queries, labels: LabelResolver(nil))
-    let flowResolver = FlowResolver(queries: queries, labels: resolver.labels, hosts: nil) { .databases }
-    var traffic = TrafficService(queries)
-    traffic.accuracy = AccuracyCache()
+    let queries = QueryCoordinator(hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard, definitions: { definitions.active })
+    let model = NetworkMonitors(of: queries, clock: .machine, logger: Logger(label: "test"))
+    let traffic = TrafficService(queries, model: model)
+    let resolver = AgentResolver(traffic: traffic, labels: LabelResolver(model.labels))
+    let flowResolver = FlowResolver(traffic: traffic, labels: resolver.labels, hosts: model.hosts) { .databases }
     let version = "0.1-1", indent = configuration.indent, prometheus = configuration.prometheus
-    let statistics = ServerStatistics(queries: queries, events: events, version: version, started: StateClock(.machine).now) { [counters] in
+    let statistics = ServerStatistics(traffic: traffic, events: events, version: version, started: StateClock(.machine).now) { [counters] in
         counters.snapshot
     }
     let wallTime = SimulatedTime()
     let scraped = TemporaryFlows(definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows, clock: wallTime.clock)
-    var routes = RestAPI.routes(queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent)
+    var routes = RestAPI.routes(resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent)
     routes += ServerRoutes(statistics, indent: indent).routes
-    routes += EventRoutes(queries: queries, resolver: resolver, log: events, fabricThresholds: nil, indent: indent).routes
-    routes += PrometheusRoutes(queries: queries, resolver: resolver, configuration: prometheus).routes
-    routes += [ScrapeTargets.route(queries, indent: indent)] + AnalyzerRoutes(statistics, prefix: prometheus.prefix).routes
-    routes += ExportRoutes(queries: queries, resolver: resolver, traffic: traffic, scraped: scraped, configuration: prometheus).routes
-    routes += TopologyRoutes(queries: queries, resolver: resolver, traffic: traffic, definitions: definitions, indent: indent).routes
+    routes += EventRoutes(traffic: traffic, resolver: resolver, log: events, fabricThresholds: nil, indent: indent).routes
+    routes += PrometheusRoutes(traffic: traffic, resolver: resolver, configuration: prometheus).routes
+    routes += [ScrapeTargets.route(traffic, indent: indent)] + AnalyzerRoutes(statistics, prefix: prometheus.prefix).routes
+    routes += ExportRoutes(resolver: resolver, traffic: traffic, scraped: scraped, configuration: prometheus).routes
+    routes += TopologyRoutes(resolver: resolver, traffic: traffic, definitions: definitions, indent: indent).routes
     routes.append(ClusterRoutes.single(statistics, shards: pool.shardCount, indent: indent) { 7 })
     routes += WebUI.routes(redirect: "./html/index.html")
     routes.append(OpenAPIDocument.route(describing: routes, version: version))

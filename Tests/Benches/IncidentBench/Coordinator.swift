@@ -41,17 +41,26 @@ final class Coordinator: @unchecked Sendable {
             sleep: { [timers] in await timers.sleep(until: collector.time + Double($0.nanoseconds) / 1e9) }
         ).following(dataClock)
         dataClock.advance(to: collector.now)
-        var queries = QueryCoordinator(hosts: { collector.hosts }, clock: dataClock, catalogue: .standard)
-        queries.definitions = { collector.definitions }
-        if collector.scenario.hasHistory {
-            queries.history = HistoryCoordinator(hosts: { collector.workers }, now: { collector.now })
-        }
         let reversed = collector.scenario.isPFCReversed ? [AddressPrefix("10.0.0.0/16")].compactMap(\.self) : []
         let records = collector.store.backend { self.isAlive && self.term != nil }
+        let identities = KnownIdentities(in: records, logger: logger)
+        let history = HistoryCoordinator(
+            nodes: { collector.scenario.hasHistory ? collector.workers : [DisabledHistory()] }, now: { collector.now },
+            identities: identities, context: QueryContext(.job))
+        let queries = QueryCoordinator(
+            hosts: { collector.hosts }, clock: dataClock, catalogue: .standard, definitions: { collector.definitions },
+            history: history)
         let monitor = FabricMonitor(
-            queries: queries, records: records, leader: leader, collector: { collector.status }, logger: logger,
+            queries: queries, identities: identities, records: records, leader: leader, collector: { collector.status },
+            logger: logger,
             pfcReversed: reversed)
-        let thresholds = FabricThresholds(traffic: TrafficService(queries), events: events, leader: leader) { _ in }
+        let model = NetworkMonitors(
+            queries: queries, fabric: monitor, workloads: CurrentWorkloads(), records: records, leader: leader,
+            clock: clock,
+            logger: logger, isReplay: { false }, deliverLabels: { _ in })
+        let thresholds = FabricThresholds(
+            traffic: TrafficService(queries, model: model), events: events, leader: leader
+        ) { _ in }
         let sources = AlertSources(
             queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor
         ) { ([], true) }
@@ -65,11 +74,10 @@ final class Coordinator: @unchecked Sendable {
             sources, records: records, notifier: Notifier(transport, clock: clock, logger: logger), leader: leader,
             clock: clock,
             logger: logger)
-        queries.history.outages = { [weak alerts] in alerts?.outages ?? [] }
         self.monitor = monitor
         if collector.scenario.hasGPUJobs {
-            let hosts = HostMonitor(queries: queries, fabric: monitor, workloads: CurrentWorkloads())
-            gpuJobs = GPUJobMonitor(queries: queries, fabric: monitor, directory: hosts, workloads: CurrentWorkloads())
+            gpuJobs = GPUJobMonitor(
+                queries: queries, fabric: monitor, directory: model.hosts, workloads: model.workloads)
         }
         supervisor = Supervisor(clock: clock, leader: leader, isStepping: isStepped, logger: logger)
         let historyJob = collector.scenario.hasHistory ? gpuJobs?.job ?? monitor.dropReasonsJob : nil
@@ -103,7 +111,7 @@ final class Coordinator: @unchecked Sendable {
     /// The response of `/jobs/json`; nil if the request fails.
     var jobReport: JSONValue? {
         nonisolated(unsafe) var report: JSONValue?
-        Task { report = try? await gpuJobs?.current().json(JobSelection()) }
+        Task { report = try? await gpuJobs?.current(reportingTo: nil).json(JobSelection()) }
         RunQueue.drain()
         return report
     }

@@ -13,7 +13,7 @@ import RDMAScans
 import ShardEngine
 import Wire
 
-final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
+final class Worker: ShardHost, HistoryNode, @unchecked Sendable {
     private struct Rows: RowSource {
         let page: @Sendable () throws -> [Row]?
 
@@ -80,7 +80,7 @@ final class Worker: ShardHost, HistoryHost, @unchecked Sendable {
         return isRemote ? try Query.Answer(wireBytes: answer.encoded(.tagged), .tagged) : answer
     }
 
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+    func respond<Request: HistoryRequest>(to request: Request, as _: QueryClass) async throws -> Request.Response {
         try checkResponding()
         guard let history else { throw HistoryError.disabled }
         let context = ScanContext(

@@ -11,7 +11,7 @@ import Wire
 @testable import History
 
 /// Has counted these values, by key.
-private final class CountedHost: HistoryHost {
+private final class CountedHost: HistorySource {
     private let table = CellTable(.rate, keyCount: 1, hasOrigins: true)
     let sent = Atomic(0)
 
@@ -45,7 +45,7 @@ private final class CountedHost: HistoryHost {
     private func expectExactRanking(of values: [[Int]], count: Int) async throws -> Int {
         let hosts = values.map { CountedHost($0) }
         let selection = Selection(agents: .all, times: [Intervals()])
-        let parts: [ScanPlan.Part] = hosts.map { (PlannedHost($0, reading: selection), selection) }
+        let parts: [ScanPlan.Part] = hosts.map { (PlannedSource($0, reading: selection), selection) }
         let definition = FlowDefinition(keys: [], value: "bytes")
         let scan = FlowScan(definition: definition, grouping: .none, isEdge: false, isCore: false, source: nil)
         let cells = try await CellCollection(scan, .rate, largest: count, from: parts).cells
@@ -85,7 +85,7 @@ private final class CountedHost: HistoryHost {
         var scan = FlowScan(definition: definition, grouping: .source, isEdge: false, isCore: false, source: nil)
         scan.keptCell = mode == .max ? .largest : .smallest
         let best = try await CellCollection(
-            scan, .rate, largest: nil, from: hosts.map { (PlannedHost($0, reading: selection), selection) }
+            scan, .rate, largest: nil, from: hosts.map { (PlannedSource($0, reading: selection), selection) }
         ).cells
         let all = hosts.reduce(into: FlowCells(.rate)) { $0.merge($1.cells) }
         func flows(_ cells: FlowCells) -> [String] {

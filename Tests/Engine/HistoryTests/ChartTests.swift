@@ -94,7 +94,7 @@ private func chart(seconds: Range<Int64>, step: Int64, mode: HistoryFlowsQuery.M
         var query = chart(seconds: 0..<100, step: 100)
         query.definition.keys = []
         #expect(try await traffic.flows(query).flows[0].total == traffic.totals.values.reduce(0, +))
-        #expect(try await QueryClass.$current.withValue(.job) { try await traffic.flows(query).oneIn } == 4)
+        #expect(try await traffic.makeCoordinator().with(QueryContext(.job)).flows(query).oneIn == 4)
     }
 
     /// The listed flows have samples in up to 15 datagrams.
@@ -162,6 +162,18 @@ private func chart(seconds: Range<Int64>, step: Int64, mode: HistoryFlowsQuery.M
         #expect(try await refresh(later).isIdentical(to: coordinator.flows(later)))
     }
 
+    @Test mutating func aChartExpiresEvenIfTheTimeOfTheDataStandsStill() async throws {
+        let query = chart(seconds: 0..<200, step: 10)
+        let first = try await refresh(query)
+        recordLateDatagrams()
+        coordinator.openCharts.removeExpired(at: .seconds(59))
+        #expect(try await refresh(query).flows[0].points[10] == first.flows[0].points[10])
+        coordinator.openCharts.removeExpired(at: .seconds(60))
+        let counted = try await coordinator.flows(query)
+        #expect(counted.flows[0].points[10] != first.flows[0].points[10])
+        #expect(try await refresh(query).isIdentical(to: counted))
+    }
+
     @Test mutating func otherDefinitionsOrStepsAreCountedAgain() async throws {
         let query = chart(seconds: 0..<200, step: 10)
         let shifted = chart(seconds: 5..<205, step: 10)
@@ -172,12 +184,14 @@ private func chart(seconds: Range<Int64>, step: Int64, mode: HistoryFlowsQuery.M
     }
 
     @Test mutating func currentLabelsDoNotReuseAChartWithDatedOnes() async throws {
-        struct NoChanges: PastFactSource {
+        struct NoChanges: DatedFactSource {
             func facts(for needs: FactNeeds, during interval: Range<Int64>) -> PastFacts? { nil }
             func portNames(of agent: IPAddress) -> [UInt32: Dated<[String]>] { [:] }
         }
         let query = chart(seconds: 0..<200, step: 10)
-        _ = try await HistoryCoordinator.$pastFacts.withValue(NoChanges()) { [self] in try await refresh(query) }
+        var dated = query
+        dated.refreshableWithDefinitions = 1
+        _ = try await coordinator.with(QueryContext(.request, facts: NoChanges())).flows(dated)
         recordLateDatagrams()
         #expect(try await refresh(query).isIdentical(to: coordinator.flows(query)))
     }

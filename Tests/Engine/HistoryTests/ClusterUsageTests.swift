@@ -45,10 +45,10 @@ private func queries(in interval: Range<Int64>) -> [UsageQuery] {
 }
 
 /// Lists no hours with polls, so that all hours are divided by time.
-private struct HostWithoutPolls: HistoryHost {
-    let host: any HistoryHost
+private struct HostWithoutPolls: HistoryNode {
+    let host: any HistorySource
 
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+    func respond<Request: HistoryRequest>(to request: Request, as _: QueryClass) async throws -> Request.Response {
         let response: Request.Response = try await host.respond(to: request)
         guard var survey = response as? Survey else { return response }
         survey.hoursWithPolls = Intervals()
@@ -60,7 +60,7 @@ extension PolledCluster {
     fileprivate func rows(_ query: UsageQuery, of hosts: [RecordedHistory]) async throws
         -> [UsageRow]
     {
-        try await HistoryCoordinator.$pastFacts.withValue(facts) { try await coordinator(of: hosts).usage(query).rows }
+        try await coordinator(of: hosts).with(QueryContext(.request, facts: facts)).usage(query).rows
     }
 
     /// Compares single ports, a sum and bills.
@@ -184,9 +184,11 @@ extension PolledCluster {
     @Test(arguments: seeds(4)) func hoursWithoutPollsAreDividedByTime(seed: UInt64) async throws {
         let cluster = PolledCluster(seed: seed, replicas: 2, workersWithoutPolls: 4)
         let query = UsageQuery(agents: .all, interval: origin..<cluster.now)
-        let hosts: [any HistoryHost] = RecordedHistory.coordinator(cluster.workers).hosts().map(HostWithoutPolls.init)
+        let hosts: [any HistoryNode] = RecordedHistory.coordinator(cluster.workers).hosts().map(HostWithoutPolls.init)
         let now: Int64 = cluster.now
-        let before: [UsageRow] = try await HistoryCoordinator(hosts: { hosts }, now: { now }).usage(query).rows
+        let before: [UsageRow] = try await HistoryCoordinator(
+            nodes: { hosts }, now: { now }, context: QueryContext(.request)
+        ).usage(query).rows
         #expect(before.count == PolledCluster.agents.count * PolledSwitch.ifIndexes.count)
         #expect(try await cluster.rows(query, of: cluster.workers).map(\.figures) == before.map(\.figures))
     }
@@ -211,8 +213,8 @@ extension PolledCluster {
         let cluster = PolledCluster(seed: 1, replicas: 1)
         let (current, change) = (IPAddress(v4: 100), origin + PortHour.length / 2)
         let former = FormerAddress(address: PolledCluster.agents[0], since: 0, until: change)
-        let coordinator: HistoryCoordinator = RecordedHistory.coordinator(cluster.workers, now: cluster.now)
-        coordinator.identities = { IdentityHistory([current: SwitchPast(addresses: [former], arrived: change)]) }
+        let identities = IdentityHistory([current: SwitchPast(addresses: [former], arrived: change)])
+        let coordinator = RecordedHistory.coordinator(cluster.workers, now: cluster.now, identities: identities)
         func warnedAgents(inHourAt time: Int64) async throws -> Set<IPAddress?> {
             let usage = try await coordinator.usage(UsageQuery(agents: .all, interval: PortHour.interval(at: time)))
             return Set(usage.rows.filter { $0.details.warnings.contains(.approximateHour) }.map(\.agent))

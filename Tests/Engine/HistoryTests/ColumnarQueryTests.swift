@@ -211,12 +211,8 @@ private struct HistoryPair {
     }
 
     /// Only for jobs is so little data downsampled at all.
-    @Test func theResolutionFollowsTheAccuracyOfTheLargestFlows() async throws {
-        try await QueryClass.$current.withValue(.job) { try await checkResolution() }
-    }
-
     /// The datagrams are padded to 128 MB, which exceeds the budget of the first scan.
-    private func checkResolution() async throws {
+    @Test func theResolutionFollowsTheAccuracyOfTheLargestFlows() async throws {
         let history = RecordedHistory()
         let padding = Framed(4_000) { $0.fixed(zeros(8_000)) }
         for number in 1...UInt32(16_000) {
@@ -228,8 +224,8 @@ private struct HistoryPair {
             history.ingest(datagram.bytes, at: start + Int64(number) * second / 1_000)
             if number % 500 == 0 { history.store.compact() }
         }
-        #expect(try await history.flows(HistoryFlowsQuery(keys: "tcpdestinationport")).oneIn == 4)
-        let coordinator = RecordedHistory.coordinator([history])
+        let coordinator = RecordedHistory.coordinator([history], context: QueryContext(.job))
+        #expect(try await coordinator.flows(HistoryFlowsQuery(keys: "tcpdestinationport")).oneIn == 4)
         let result = try await coordinator.flows(HistoryFlowsQuery(keys: "tcpsourceport"))
         #expect(result.oneIn == 1 && result.flows.prefix(10).map(\.total) == Array(repeating: 400_000, count: 10))
         // Each source has one sample. Only counting rules could make a finer level show more.

@@ -1,10 +1,10 @@
 // A scan that waits for a hung disk is abandoned, and one that advances is not.
 
 import Datagrams
+import History
+@testable import HistoryStorage
 import Synchronization
 import Testing
-
-@testable import HistoryStorage
 
 @Suite struct HungDiskTests {
     private final class Time: Sendable { let nanoseconds = Atomic<Int64>(0) }
@@ -43,19 +43,19 @@ import Testing
         let repair = Datagrams.Semaphore()
         let mayEnd = Datagrams.Semaphore()
         defer { repair.signal() }
-        async let wasStopped = threads.run(needsMemory: false) { isCancelled in
+        async let wasStopped = threads.run(as: .request, needsMemory: false) { isCancelled in
             while !mayEnd.wait(atMost: .milliseconds(10)) { if isCancelled() { return true } }
             return false
         }
         await #expect(throws: AbandonedScan.self) {
-            try await threads.run(needsMemory: true) { _ in
+            try await threads.run(as: .request, needsMemory: true) { _ in
                 try disk.read {
                     pass(seconds: 5)
                     repair.wait()
                 }
             }
         }
-        #expect(try await threads.run(needsMemory: true) { _ in true })
+        #expect(try await threads.run(as: .request, needsMemory: true) { _ in true })
         mayEnd.signal()
         #expect(try await !wasStopped)
     }

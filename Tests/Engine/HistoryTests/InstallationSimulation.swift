@@ -128,7 +128,7 @@ final class InstallationSimulation {
             let outage = start + (now - 3) * second..<start + (now - 1) * second
             outages.insert(outage)
             let leader = active.coordinator(at: now)
-            leader.outages = { [outage] }
+            leader.outages.ofCollector = [outage]
             try await leader.distributeProvenance()
         }
     }

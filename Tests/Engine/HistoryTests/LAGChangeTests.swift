@@ -112,7 +112,7 @@ import Wire
 
     @Test func aLeaderReadsEachChangeOnceAndAgainAfterARestart() async throws {
         poll([(.alone, 5), (.member(of: 100), 5)])
-        let host: FactHost = try #require(RecordedHistory.coordinator([history]).factHosts.first)
+        let host: FactStore = try #require(RecordedHistory.coordinator([history]).factHosts.first)
         let page: LAGChangePage = try await host.lagChanges(after: LAGChangeCursor())
         #expect(page.changes == [change(from: nil, since: 0, to: 100, at: 5)])
         #expect(try await host.lagChanges(after: page.end).changes.isEmpty)

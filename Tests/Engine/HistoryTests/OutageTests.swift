@@ -39,7 +39,7 @@ extension RecordedHistory {
             }
         }
         let coordinator = RecordedHistory.coordinator([history], now: start + 120 * second)
-        coordinator.outages = { outages }
+        coordinator.outages.ofCollector = outages
         return coordinator
     }
 
@@ -48,7 +48,7 @@ extension RecordedHistory {
         query.interval = interval(30..<100)
         query.step = 10 * second
         let completeness = Completeness()
-        let result = try await Completeness.$current.withValue(completeness) { try await coordinator.flows(query) }
+        let result = try await coordinator.with(QueryContext(.request, completeness: completeness)).flows(query)
         return (result, completeness.share?.isComplete)
     }
 

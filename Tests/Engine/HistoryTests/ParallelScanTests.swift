@@ -70,14 +70,12 @@ extension RecordedHistory {
         let threads = ScanThreads(processMemoryMax: 1, cores: 1)
         let (hasStarted, start) = AsyncStream.makeStream(of: Void.self)
         let mayEnd = Datagrams.Semaphore()
-        async let request = threads.run(needsMemory: true) { _ in
+        async let request = threads.run(as: .request, needsMemory: true) { _ in
             start.finish()
             return mayEnd.wait(atMost: .seconds(60))
         }
         for await _ in hasStarted {}
-        try await QueryClass.$current.withValue(.job) {
-            try await threads.run(needsMemory: true) { _ in mayEnd.signal() }
-        }
+        try await threads.run(as: .job, needsMemory: true) { _ in mayEnd.signal() }
         let wasRunning = try await request
         #expect(wasRunning)
     }
@@ -88,7 +86,9 @@ extension RecordedHistory {
             let threads = ScanThreads(processMemoryMax: 6 * (256 << 20), cores: cores)
             let borrow = threads.parallelism { $0() }.borrow
             for _ in 0..<4 {
-                let counts = try await threads.run(needsMemory: true) { _ in [borrow(8), borrow(8)].map(\.threadCount) }
+                let counts = try await threads.run(as: .request, needsMemory: true) { _ in
+                    [borrow(8), borrow(8)].map(\.threadCount)
+                }
                 #expect(counts == [expected, 1])
             }
         }

@@ -88,10 +88,8 @@ struct PolledCluster {
     var facts: KnownPortNames { KnownPortNames(byAgent: switches.mapValues(\.names)) }
 
     func coordinator(of hosts: [RecordedHistory]) -> HistoryCoordinator {
-        let coordinator: HistoryCoordinator = RecordedHistory.coordinator(hosts, now: now)
         let identities = IdentityHistory(switches.mapValues(\.past).filter { !$0.value.isEmpty })
-        coordinator.identities = { identities }
-        return coordinator
+        return RecordedHistory.coordinator(hosts, now: now, identities: identities)
     }
 
     /// Afterwards only the usage layer has the first two hours.

@@ -105,7 +105,7 @@ extension PortPoint {
 }
 
 /// The dated facts of a leader that has seen every change.
-struct KnownPortNames: PastFactSource {
+struct KnownPortNames: DatedFactSource {
     let byAgent: [IPAddress: [UInt32: Dated<[String]>]]
 
     func facts(for needs: FactNeeds, during interval: Range<Int64>) -> PastFacts? { nil }

@@ -52,12 +52,11 @@ import Testing
         let interval: Range<Int64> = time(seconds.lowerBound)..<time(seconds.upperBound)
         let term = try HistoryMetricsQuery.Term("ifinoctets") { $0 }
         let query = HistoryMetricsQuery([term], agents: .all, interval: interval, step: 300 * second)
-        let coordinator: HistoryCoordinator = RecordedHistory.coordinator([former, owner], now: time(now))
-        return try await HistoryCoordinator.$pastFacts.withValue(facts) {
-            let series: [PortSeries] = try await coordinator.metrics(query).series
-            let rows: [UsageRow] = try await coordinator.usage(UsageQuery(agents: .all, interval: interval)).rows
-            return [series.first?.interfaceName, rows.first?.interfaceName]
-        }
+        let coordinator: HistoryCoordinator = RecordedHistory.coordinator(
+            [former, owner], now: time(now), context: QueryContext(.request, facts: facts))
+        let series: [PortSeries] = try await coordinator.metrics(query).series
+        let rows: [UsageRow] = try await coordinator.usage(UsageQuery(agents: .all, interval: interval)).rows
+        return [series.first?.interfaceName, rows.first?.interfaceName]
     }
 
     @Test func aSeriesHasTheLatestNameAndARowThatOfItsTime() async throws {

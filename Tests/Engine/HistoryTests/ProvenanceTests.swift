@@ -39,7 +39,7 @@ import Wire
         let outages: [Range<Int64>] = (0..<6000).map { start + second + Int64($0) * 1000 }.map { $0..<$0 + 500 }
         let leader = cluster.coordinator(at: 20)
         for known in [outages[..<5000], outages[1000...], outages[..<0]] {
-            leader.outages = { [Range<Int64>](known) }
+            leader.outages.ofCollector = [Range<Int64>](known)
             try await leader.distributeProvenance()
         }
         for index in 0..<2 { try cluster.restart(index, retainsDisk: true, at: 20) }
@@ -56,7 +56,7 @@ import Wire
         for time in Int64(1)...20 { cluster.receive(at: time) }
         let leader = cluster.coordinator(at: 20)
         for end in [Int64.max, hasEnded ? start + 15 * second : .max] {
-            leader.outages = { [start + 10 * second..<end] }
+            leader.outages.ofCollector = [start + 10 * second..<end]
             try await leader.distributeProvenance()
             cluster.upload()
         }

@@ -1,27 +1,27 @@
 // A shard that records into a store, and a coordinator that queries it through the messages that nodes exchange.
 
-import RDMAScans
+import AgentCoverage
 import Bytes
 import DatagramBuilding
 import FlowLanguage
+@testable import History
 import NetworkTopology
 import QueryScope
+import RDMAScans
 import ShardEngine
 import Wire
-
-@testable import History
 
 let start: Int64 = 1_700_000_000_000_000_000
 
 struct RecordedHistory {
-    private struct Host: HistoryHost {
+    private struct Host: HistoryNode {
         let store: HistoryStore
         /// False for a single server.
         let encodesMessages: Bool
         let parallelism: ScanParallelism
         let costs: [Double]?
 
-        func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+        func respond<Request: HistoryRequest>(to request: Request, as _: QueryClass) async throws -> Request.Response {
             let response = try exchange(request)
             guard var survey = response as? Survey, let costs else { return response }
             survey.costs = costs.map { Int($0 * Double(ScanPlan.costMax)) }
@@ -34,6 +34,12 @@ struct RecordedHistory {
             let response = try Request(wireBytes: request.encoded(.tagged), .tagged).respond(context)
             return try Request.Response(wireBytes: response.encoded(.tagged), .tagged)
         }
+    }
+
+    private struct Identities: IdentitySource {
+        let fixed: IdentityHistory
+
+        func identities() -> IdentityHistory { fixed }
     }
 
     let store: HistoryStore
@@ -63,16 +69,26 @@ struct RecordedHistory {
     }
 
     static func coordinator(
-        _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, encodesMessages: Bool = true
+        _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, encodesMessages: Bool = true,
+        identities: IdentityHistory = IdentityHistory(), context: QueryContext = QueryContext(.request)
     ) -> HistoryCoordinator {
         let hosts = histories.map {
             Host(store: $0.store, encodesMessages: encodesMessages, parallelism: $0.parallelism, costs: $0.costs)
         }
-        return HistoryCoordinator(hosts: { hosts }, now: { now })
+        return HistoryCoordinator(
+            nodes: { hosts }, now: { now }, identities: Identities(fixed: identities), context: context)
     }
 
     func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
         try await RecordedHistory.coordinator([self]).flows(query)
+    }
+}
+
+extension HistoryCoordinator {
+    func with(_ context: QueryContext) -> HistoryCoordinator {
+        var copy = self
+        copy.context = context
+        return copy
     }
 }
 

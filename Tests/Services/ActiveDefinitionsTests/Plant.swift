@@ -16,6 +16,7 @@ import HTTPRouter
 import Ingest
 import Logging
 import MetricCatalogue
+import Monitors
 import NetworkTopology
 import NIOCore
 import QueryDistribution
@@ -69,15 +70,15 @@ final class Plant: Sendable {
             reservedMetricNames: Set(Catalogue.standard.names)
         ) { record.report($0) }
         clock.advance(to: now)
-        var queries = QueryCoordinator(hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard)
-        queries.definitions = { [service] in service.active }
-        let resolver = AgentResolver(queries: queries, labels: LabelResolver(nil))
-        let flowResolver = FlowResolver(queries: queries, labels: resolver.labels, hosts: nil) { .databases }
-        var traffic = TrafficService(queries)
-        traffic.accuracy = AccuracyCache()
+        let queries = QueryCoordinator(
+            hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard, definitions: { [service] in service.active })
+        let model = NetworkMonitors(of: queries, clock: .machine, logger: Logger(label: "test"))
+        let traffic = TrafficService(queries, model: model)
+        let resolver = AgentResolver(traffic: traffic, labels: LabelResolver(model.labels))
+        let flowResolver = FlowResolver(traffic: traffic, labels: resolver.labels, hosts: model.hosts) { .databases }
         let routes =
-            RestAPI.routes(queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: 0)
-            + TopologyRoutes(queries: queries, resolver: resolver, traffic: traffic, definitions: service, indent: 0).routes
+            RestAPI.routes(resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: 0)
+            + TopologyRoutes(resolver: resolver, traffic: traffic, definitions: service, indent: 0).routes
             + DefinitionRoutes.routes(
                 service, DefinitionRoutes.Configuration(indent: 0, bodyBytesMax: bodyBytesMax))
         router = Router(

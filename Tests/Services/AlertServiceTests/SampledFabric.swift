@@ -29,6 +29,7 @@ import SimulatedTime
 import Supervision
 import TrafficQueries
 import Wire
+import Workloads
 
 /// Packets that arrive at one port.
 struct Stream {
@@ -254,14 +255,23 @@ private struct Leader {
         dataClock.advance(to: environment.time.now)
         let clock = environment.time.clock.following(dataClock)
         let leader = LeaderStatus { 1 }
-        var queries = QueryCoordinator(
-            hosts: { HostSet(hosts: workers, shardCount: workers.count) }, clock: dataClock, catalogue: .standard)
-        queries.definitions = { definitions }
-        queries.history = HistoryCoordinator(hosts: { workers }, now: { environment.time.now })
+        let identities = KnownIdentities(in: environment.records, logger: logger)
+        let queries = QueryCoordinator(
+            hosts: { HostSet(hosts: workers, shardCount: workers.count) }, clock: dataClock, catalogue: .standard,
+            definitions: { definitions },
+            history: HistoryCoordinator(
+                nodes: { workers }, now: { environment.time.now }, identities: identities, context: QueryContext(.job)))
         let monitor = FabricMonitor(
-            queries: queries, records: environment.records, leader: leader, collector: { CollectorStatus() },
+            queries: queries, identities: identities, records: environment.records, leader: leader,
+            collector: { CollectorStatus() },
             logger: logger)
-        let thresholds = FabricThresholds(traffic: TrafficService(queries), events: events, leader: leader) { _ in }
+        let model = NetworkMonitors(
+            queries: queries, fabric: monitor, workloads: CurrentWorkloads(), records: environment.records,
+            leader: leader, clock: clock,
+            logger: logger, isReplay: { false }, deliverLabels: { _ in })
+        let thresholds = FabricThresholds(
+            traffic: TrafficService(queries, model: model), events: events, leader: leader
+        ) { _ in }
         let sources = AlertSources(
             queries: queries, events: events, fabricThresholds: thresholds, fabricMonitor: monitor
         ) {
@@ -278,7 +288,7 @@ private struct Leader {
 
 /// One shard and its history, whose responses pass through the encoding of the node protocol. Sendable because the
 /// steps of a test do not overlap.
-private final class RecordingWorker: ShardHost, HistoryHost, @unchecked Sendable {
+private final class RecordingWorker: ShardHost, HistoryNode, @unchecked Sendable {
     private struct Nothing: RowSource, TextSource {
         func next() async throws -> [Row]? { nil }
         func next() async throws -> TextPage? { nil }
@@ -317,7 +327,7 @@ private final class RecordingWorker: ShardHost, HistoryHost, @unchecked Sendable
         return try Query.Answer(wireBytes: query.answer(of: [shard], at: instant).encoded(.tagged), .tagged)
     }
 
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+    func respond<Request: HistoryRequest>(to request: Request, as _: QueryClass) async throws -> Request.Response {
         guard isResponding else { throw Self.unavailable }
         let context = ScanContext(store: store, environment: FlowEnvironment(seed: 1), topology: topology, routes: nil)
         {

@@ -27,6 +27,7 @@ import Synchronization
 import Testing
 import TrafficQueries
 import Worker
+import Workloads
 
 /// What outlives a process.
 final class Environment: Sendable {
@@ -139,17 +140,24 @@ struct SimulatedServer {
         if hasDataTime { dataClock.advance(to: environment.time.now) }
         let clock = environment.time.clock.following(dataClock)
         let leader = LeaderStatus { environment.with { $0.term } }
-        var queries = QueryCoordinator(hosts: { pool.hosts }, clock: dataClock, catalogue: .standard)
-        queries.definitions = { definitions.active }
+        let queries = QueryCoordinator(
+            hosts: { pool.hosts }, clock: dataClock, catalogue: .standard, definitions: { definitions.active })
         self.definitions = definitions
         self.queries = queries
         let monitor = FabricMonitor(
-            queries: queries, records: environment.records, leader: leader, collector: { CollectorStatus() },
+            queries: queries, identities: KnownIdentities(in: environment.records, logger: logger),
+            records: environment.records, leader: leader, collector: { CollectorStatus() },
             logger: logger)
         self.monitor = monitor
+        let model = NetworkMonitors(
+            queries: queries, fabric: monitor, workloads: CurrentWorkloads(), records: environment.records,
+            leader: leader, clock: clock,
+            logger: logger, isReplay: { false }, deliverLabels: { _ in })
         let sources = AlertSources(
             queries: queries, events: events,
-            fabricThresholds: FabricThresholds(traffic: TrafficService(queries), events: events, leader: leader) { _ in
+            fabricThresholds: FabricThresholds(
+                traffic: TrafficService(queries, model: model), events: events, leader: leader
+            ) { _ in
             },
             fabricMonitor: monitor
         ) { environment.with { $0.attacks } }

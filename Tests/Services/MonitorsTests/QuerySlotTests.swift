@@ -6,15 +6,15 @@ import Testing
 @testable import Monitors
 
 struct QuerySlotTests {
-    private let history = HistoryCoordinator(hosts: { [] }, now: { 0 })
+    private let history = HistoryCoordinator(nodes: { [] }, now: { 0 }, context: QueryContext(.job))
 
     private func holding(
         _ count: Int = HistoryCoordinator.queriesMax, slotsOf kind: QueryClass, _ body: () async throws -> Void
     ) async throws {
         guard count > 0 else { return try await body() }
-        try await QueryClass.$current.withValue(kind) {
-            try await history.admitted { try await holding(count - 1, slotsOf: kind, body) }
-        }
+        var history = history
+        history.context.queryClass = kind
+        try await history.admitted { try await holding(count - 1, slotsOf: kind, body) }
     }
 
     @Test(arguments: [QueryClass.request, .download]) func jobsRunWhileOthersAreBusy(kind: QueryClass) async throws {

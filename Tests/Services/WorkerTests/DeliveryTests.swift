@@ -56,7 +56,9 @@ private final class ReceivingWorker {
     /// Without the shards that another worker has.
     func incompleteTimes() async throws -> [Range<Int64>] {
         let host = try #require(running.pool.history)
-        let gaps: [HistoryGap] = try await HistoryCoordinator(hosts: { [host] }, now: { 2_000 * second }).status().gaps
+        let gaps: [HistoryGap] = try await HistoryCoordinator(
+            nodes: { [host] }, now: { 2_000 * second }, context: QueryContext(.request)
+        ).status().gaps
         return gaps.filter { $0.reason != nil }.map {
             $0.interval.lowerBound / second..<$0.interval.upperBound / second
         }

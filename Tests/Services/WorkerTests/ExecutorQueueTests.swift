@@ -61,7 +61,7 @@ import Worker
         history.store.beginOwnership([0], .original)
         let host = try #require(pool.history)
         let second: Int64 = 1_000_000_000
-        let coordinator = HistoryCoordinator(hosts: { [host] }, now: { 10 * second })
+        let coordinator = HistoryCoordinator(nodes: { [host] }, now: { 10 * second }, context: QueryContext(.request))
         for agent in 1...5 as ClosedRange<UInt32> {
             let time = Int64(agent) * second
             send(agent...agent, at: time)

@@ -44,7 +44,9 @@ import Testing
         }
         await pool.drain()
         let host = try #require(pool.history)
-        let gaps = try await HistoryCoordinator(hosts: { [host] }, now: { 30 * second }).status().gaps
+        let gaps = try await HistoryCoordinator(
+            nodes: { [host] }, now: { 30 * second }, context: QueryContext(.request)
+        ).status().gaps
         #expect(gaps.map(\.interval) == [10 * second..<20 * second] && gaps.map(\.shardCount) == [1])
     }
 }

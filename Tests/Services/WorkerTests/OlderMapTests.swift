@@ -47,7 +47,7 @@ private struct NoText: TextSource {
     /// Two hosts, the second of which has a newer map, according to which the first one now owns its shards.
     @Test func theCoordinatorAsksAgainByTheNewMap() async throws {
         let questions = Atomic<Int>(0), changes = ChangeSignal()
-        var coordinator = QueryCoordinator(
+        let coordinator = QueryCoordinator(
             hosts: {
                 defer { changes.notify() }
                 // The map arrives while the coordinator waits for it.
@@ -60,12 +60,9 @@ private struct NoText: TextSource {
                         ], shardCount: 2, epoch: 4)
                 }
                 return HostSet(hosts: [Host(shardCount: 2, isAskedBy: 5, ownEpoch: 5, name: "a")], shardCount: 2, epoch: 5)
-            }, clock: StateClock(.machine), catalogue: .standard, mapWait: .seconds(60))
-        coordinator.hostChanges = changes
+            }, clock: StateClock(.machine), catalogue: .standard, hostChanges: changes, mapWait: .seconds(60))
         let completeness = Completeness()
-        let answer = try await Completeness.$current.withValue(completeness) {
-            try await coordinator.gather(KeyArrivalQuery(), at: Instant(nanoseconds: 0)).byName
-        }
+        let answer = try await coordinator.reporting(to: completeness).gather(KeyArrivalQuery(), at: Instant(nanoseconds: 0)).byName
         #expect(answer == ["a": 1])
         #expect(completeness.share?.isComplete == true)
     }
@@ -82,9 +79,7 @@ private struct NoText: TextSource {
                     ], shardCount: 2, epoch: 4)
             }, clock: StateClock(.machine), catalogue: .standard, mapWait: .zero)
         let completeness = Completeness()
-        let answer = try await Completeness.$current.withValue(completeness) {
-            try await coordinator.gather(KeyArrivalQuery(), at: Instant(nanoseconds: 0)).byName
-        }
+        let answer = try await coordinator.reporting(to: completeness).gather(KeyArrivalQuery(), at: Instant(nanoseconds: 0)).byName
         #expect(answer == ["a": 1])
         #expect(completeness.share?.answered == 1)
     }

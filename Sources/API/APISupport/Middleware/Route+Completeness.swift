@@ -7,13 +7,17 @@ internal import Transport
 extension Route {
     package var reportingCompleteness: Route {
         var route = self
-        route.handler = { [handler] in try await Route.respond(to: $0, by: handler) }
+        let takesLabelTime = queryParameters.contains { $0.name == Parameter.labelTime.name }
+        route.handler = { [handler] request in
+            if takesLabelTime { _ = try request.factTime }
+            return try await Route.respond(to: request, by: handler)
+        }
         return route.sharingEqualRequests
     }
 
     private static func respond(to request: RouteRequest, by handler: Handler) async throws -> HTTPResponse {
-        let completeness = Completeness()
-        var response = try await Completeness.$current.withValue(completeness) { try await handler(request) }
+        var response = try await handler(request)
+        let completeness = request.completeness
         guard let share = completeness.share else { return response }
         guard share.all > 0 else { throw HTTPProblem(503, "no worker has joined the cluster yet; try again") }
         let header = "\(share.answered)/\(share.all)"

@@ -41,10 +41,13 @@ private final class EqualRequests: Sendable {
         let latest = Mutex<Result?>(nil)
     }
 
+    /// Those that change the response.
+    private static let significantHeaders: [String] = ["weir-require", "cache-control"]
+
     private let groups = Mutex<[[String?]: (group: Group, requestCount: Int)]>([:])
 
     func respond(to request: RouteRequest, by handler: @escaping Route.Handler) async throws -> HTTPResponse {
-        let key = [request.http.path, request.http.query, request.http.headers["weir-require"]]
+        let key = [request.http.path, request.http.query] + Self.significantHeaders.map { request.http.headers[$0] }
         let group = groups.withLock { groups in
             let (group, count) = groups[key] ?? (Group(), 0)
             groups[key] = (group, count + 1)

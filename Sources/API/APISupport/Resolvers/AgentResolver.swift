@@ -6,40 +6,42 @@ package import HTTPRouter
 package import Labels
 internal import Monitors
 package import Queries
-package import QueryDistribution
+internal import QueryDistribution
 package import QueryScope
+package import TrafficQueries
 
 package struct AgentResolver: Sendable {
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
     package let labels: LabelResolver
 
-    package init(queries: QueryCoordinator, labels: LabelResolver) {
-        self.queries = queries
+    package init(traffic: TrafficService, labels: LabelResolver) {
+        self.traffic = traffic
         self.labels = labels
     }
 
     /// The agents that `{agents}` in the path and the label selector select.
     package func agents(of request: RouteRequest) async throws -> AgentSelector {
-        try await restrict(resolve(request.agents), toLabelsOf: request)
+        try await restrict(resolve(request.agents, for: request), toLabelsOf: request)
     }
 
     /// Replaces names by the addresses that they refer to now.
-    package func resolve(_ selector: AgentSelector) async throws -> AgentSelector {
+    package func resolve(_ selector: AgentSelector, for request: RouteRequest) async throws -> AgentSelector {
         guard let names = AgentNames(selector.base) else { return selector }
-        return names.selector(of: try await agents(with: names)).restricted(to: selector.restriction)
+        return names.selector(of: try await agents(with: names, for: request)).restricted(to: selector.restriction)
     }
 
     /// The agent with an address or name; of several, the one that reported last.
-    package func agent(_ text: String) async throws -> AgentSummary? {
+    package func agent(_ text: String, for request: RouteRequest) async throws -> AgentSummary? {
         let selector = AgentSelector(listing: [text])
-        if let names = AgentNames(selector) { return try await agents(with: names).latest }
-        return try await queries.gather(AgentQuery(agents: selector), at: queries.now).first
+        if let names = AgentNames(selector) { return try await agents(with: names, for: request).latest }
+        return try await traffic.queries(for: request).gather(AgentQuery(agents: selector), at: traffic.now).first
     }
 
-    private func agents(with names: AgentNames) async throws -> [AgentSummary] {
+    private func agents(with names: AgentNames, for request: RouteRequest) async throws -> [AgentSummary] {
         names.agents(
-            among: try await queries.gather(AgentQuery(agents: names.candidates), at: queries.now),
-            queries.definitions().topology, queries.definitions().assignedNames)
+            among: try await traffic.queries(for: request).gather(
+                AgentQuery(agents: names.candidates), at: traffic.now),
+            traffic.definitions().topology, traffic.definitions().assignedNames)
     }
 
     // MARK: Restrictions

@@ -7,11 +7,12 @@ package import HTTPRouter
 package import JSON
 package import Monitors
 package import QueryDistribution
+package import TrafficQueries
 
 package struct FlowResolver: Sendable {
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
     private let labels: LabelResolver
-    private let hosts: HostMonitor?
+    private let hosts: HostMonitor
     /// The address databases of this process.
     private let loadedDatabases: @Sendable () async -> DefinitionInputs
 
@@ -20,10 +21,10 @@ package struct FlowResolver: Sendable {
     ]
 
     package init(
-        queries: QueryCoordinator, labels: LabelResolver, hosts: HostMonitor?,
+        traffic: TrafficService, labels: LabelResolver, hosts: HostMonitor,
         loadedDatabases: @escaping @Sendable () async -> DefinitionInputs
     ) {
-        self.queries = queries
+        self.traffic = traffic
         self.labels = labels
         self.hosts = hosts
         self.loadedDatabases = loadedDatabases
@@ -41,18 +42,20 @@ package struct FlowResolver: Sendable {
             if let text = request.text(name) { members.set(name, .string(text)) }
         }
         if let value { members.set("value", .string(value)) }
-        _ = await noteCustomFields(in: &members)
+        _ = await noteCustomFields(in: &members, traffic.queries(for: request))
         let definition: FlowDefinition
         do { definition = try FlowDefinition(json: .object(members), &warnings) } catch {
             throw HTTPProblem.badRequest(error.description)
         }
-        warnings += queries.definitions().warnings(about: .flow(definition), counters: []) { _ in false }
-        let seen = warnings.contains { $0.missing != nil } ? await queries.seenNames(forThresholds: false) : []
+        warnings += traffic.definitions().warnings(about: .flow(definition), counters: []) { _ in false }
+        let seen =
+            warnings.contains { $0.missing != nil }
+            ? await traffic.queries(for: request).seenNames(forThresholds: false) : []
         if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem.badRequest(refusal.description) }
         for warning in warnings where !(warning.missing.map(seen.contains) ?? false) {
             request.warnings.add("\(warning.error)")
         }
-        if definition.usesHostAddresses { await hosts?.catchUp() }
+        if definition.usesHostAddresses { await hosts.catchUp() }
         for warning in labels.latestTable?.warnings(about: .flow(definition)) ?? [] {
             request.warnings.add(warning)
         }
@@ -61,14 +64,14 @@ package struct FlowResolver: Sendable {
     }
 
     package func warnAboutMissingDatabases(of definition: FlowDefinition, in request: RouteRequest) async {
-        for warning in await databaseWarnings(for: definition.inputs) { request.warnings.add(warning) }
+        for warning in await databaseWarnings(for: definition.inputs, in: request) { request.warnings.add(warning) }
     }
 
-    private func databaseWarnings(for inputs: DefinitionInputs) async -> [String] {
+    private func databaseWarnings(for inputs: DefinitionInputs, in request: RouteRequest) async -> [String] {
         guard !inputs.isDisjoint(with: .databases) else { return [] }
         let loaded: DefinitionInputs = await loadedDatabases()
         let missingAtWorkers: [String: DefinitionInputs] =
-            inputs.isDisjoint(with: loaded) ? [:] : await queries.history.missingDatabases()
+            inputs.isDisjoint(with: loaded) ? [:] : await traffic.reader(for: request).history.missingDatabases()
         return Self.databases.filter { inputs.contains($0.input) }.compactMap { input, name, option in
             guard loaded.contains(input) else { return "no \(name) database is loaded; set \(option)" }
             let workers: [String] = missingAtWorkers.filter { $0.value.contains(input) }.map(\.key)
@@ -79,18 +82,18 @@ package struct FlowResolver: Sendable {
     }
 
     /// A name such as `service` means a field of custom flows if those have had one.
-    package func customFields(of definition: FlowDefinition) async -> Set<String> {
+    package func customFields(of definition: FlowDefinition, _ queries: QueryCoordinator) async -> Set<String> {
         let names = definition.endKeyNames
         return names.isEmpty ? [] : await names.intersection(queries.seenNames(forThresholds: false))
     }
 
     /// Adds `customFields` to the JSON form of a flow definition, unless it has them or needs none.
     /// - Returns: whether it has changed.
-    package func noteCustomFields(in members: inout JSONObject) async -> Bool {
+    package func noteCustomFields(in members: inout JSONObject, _ queries: QueryCoordinator) async -> Bool {
         var warnings: [DefinitionWarning] = []
         guard members["customFields"] == nil, let definition = try? FlowDefinition(json: .object(members), &warnings)
         else { return false }
-        let fields = await customFields(of: definition)
+        let fields = await customFields(of: definition, queries)
         guard fields != definition.customFields else { return false }
         members.set("customFields", .array(fields.sorted().map(JSONValue.string)))
         return true

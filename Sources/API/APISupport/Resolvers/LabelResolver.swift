@@ -19,16 +19,15 @@ extension RouteRequest {
 }
 
 package struct LabelResolver: Sendable {
-    /// nil where nothing assigns labels, as in a benchmark.
-    package let monitor: LabelMonitor?
+    package let monitor: LabelMonitor
 
-    package init(_ monitor: LabelMonitor?) { self.monitor = monitor }
+    package init(_ monitor: LabelMonitor) { self.monitor = monitor }
 
     /// The latest table, without waiting for it; nil until it is loaded.
-    package var latestTable: LabelTable? { monitor?.latest?.table }
+    package var latestTable: LabelTable? { monitor.latest?.table }
 
     package func table(for request: RouteRequest) async throws -> LabelTable {
-        guard let snapshot = await monitor?.current() else {
+        guard let snapshot = await monitor.current() else {
             throw HTTPProblem(503, "the labels are not loaded yet; try again", headers: ["retry-after": "1"])
         }
         if !snapshot.isCurrent { request.warnings.add("labels are still being assigned, so some may be missing") }

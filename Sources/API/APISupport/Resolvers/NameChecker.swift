@@ -6,26 +6,27 @@ package import Definitions
 package import HTTPRouter
 internal import MetricCatalogue
 package import Queries
-package import QueryDistribution
+internal import QueryDistribution
 package import QueryScope
 internal import ResponseCodes
+package import TrafficQueries
 
 package struct NameChecker: Sendable {
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
 
     /// Number of names checked per request.
     private static let namesMax = 8
 
-    package init(_ queries: QueryCoordinator) { self.queries = queries }
+    package init(_ traffic: TrafficService) { self.traffic = traffic }
 
-    private var catalogue: Catalogue { queries.catalogue }
+    private var catalogue: Catalogue { traffic.catalogue }
 
     /// - Parameter metrics: the query's metrics. An unknown one that resembles no other may be a custom metric that has
     ///   not arrived yet.
     package func warnIfUnknown(metrics: [String], in request: RouteRequest) {
         let absent = metrics.filter { catalogue.columns(named: $0).isEmpty }
         guard !absent.isEmpty else { return }
-        let flows = queries.definitions().flows
+        let flows = traffic.definitions().flows
         for name in absent.prefix(Self.namesMax) where flows[name] == nil {
             guard let meant = slip(of: name, among: catalogue.names + flows.keys.ordered()) else { continue }
             request.warnings.add(.unknownMetric, "unknown metric '\(name)'\(didYouMean([meant]))", ["name": name])
@@ -47,13 +48,13 @@ package struct NameChecker: Sendable {
     /// Query parameters are filters where there are metrics. One that names no metric, such as `n=30`, lets nothing
     /// pass: so the client is told why its answer is empty.
     package func warnAboutFilters(in request: RouteRequest, except others: [String] = []) async {
-        let flows = queries.definitions().flows
+        let flows = traffic.definitions().flows
         let others = others + [RowFilter.agent]
         let absent = request.query.map(\.name).filter {
             !others.contains($0) && catalogue.columns(named: $0).isEmpty && flows[$0] == nil
         }
         guard !absent.isEmpty else { return }
-        let seen = await queries.seenNames(forThresholds: true)
+        let seen = await traffic.queries(for: request).seenNames(forThresholds: true)
         for name in absent.prefix(Self.namesMax)
         where !seen.contains(name) && slip(of: name, among: catalogue.names + flows.keys.ordered()) == nil {
             request.warnings.add(
@@ -69,7 +70,7 @@ package struct NameChecker: Sendable {
     /// - Parameter definitions: names of flow definitions or thresholds.
     package func warnIfUnknown(_ definitions: some Sequence<String>, of kind: DefinitionKind, in request: RouteRequest)
     {
-        let known = queries.definitions().names(of: kind)
+        let known = traffic.definitions().names(of: kind)
         for name in definitions.prefix(Self.namesMax) where !known.contains(name) {
             request.warnings.add(
                 .unknownDefinition, "unknown \(kind.noun) '\(name)'\(didYouMean(closest(to: name, among: known)))",

@@ -16,6 +16,7 @@ package import MetricCatalogue
 package import Monitors
 internal import NIOCore
 package import Notifications
+package import QueryScope
 internal import ResponseCodes
 internal import Transport
 
@@ -30,7 +31,7 @@ package enum DefinitionRoutes {
         /// Names of counter metrics.
         package var catalogue = Catalogue.standard
         /// Names that agents have sent and that no table has: custom metrics for thresholds, otherwise fields of custom flows.
-        package var seen: @Sendable (_ forThresholds: Bool) async -> Set<String> = { _ in [] }
+        package var seen: @Sendable (_ forThresholds: Bool, Completeness?) async -> Set<String> = { _, _ in [] }
         /// nil when BGP is off.
         package var speaker: Speaker?
         /// Has the delivery statistics of notification destinations.
@@ -278,7 +279,7 @@ private struct DefinitionResource: Sendable {
     private func definition(in request: RouteRequest) async throws -> Definition {
         var (definition, warnings) = try await read(request)
         warnings += configuration.warnings(about: definition, in: await service.current)
-        let seen = warnings.contains { $0.missing != nil } ? await configuration.seen(kind == .threshold) : []
+        let seen = warnings.contains { $0.missing != nil } ? await configuration.seen(kind == .threshold, request.completeness) : []
         if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem(refusing: refusal) }
         for warning in warnings where !(warning.missing.map(seen.contains) ?? false) { request.warnings.add(ResponseWarning(suspecting: warning.error)) }
         for warning in configuration.labels?.latest?.table.warnings(about: definition) ?? [] { request.warnings.add(warning) }

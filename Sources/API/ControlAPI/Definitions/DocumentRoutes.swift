@@ -61,9 +61,7 @@ struct DocumentRoutes: Sendable {
         let prunes = try request.isSet(Self.prune.name)
         let resumes = try request.isSet(Self.resumeMitigation.name)
         // Definitions can be applied before any worker has joined.
-        let seen = await Completeness.$current.withValue(nil) {
-            await configuration.seen(true).union(configuration.seen(false))
-        }
+        let seen = await configuration.seen(true, nil).union(configuration.seen(false, nil))
         let makePlan = { @Sendable (declared: DeclaredDefinitions) throws -> DefinitionPlan in
             do {
                 let plan = try declared.plan(applying: text, prunes: prunes, resumesMitigation: resumes)

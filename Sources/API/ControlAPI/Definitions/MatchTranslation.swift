@@ -4,35 +4,39 @@ package import APISupport
 internal import Bytes
 internal import Definitions
 internal import FlowLanguage
+internal import History
 internal import HostLocation
 package import HTTPRouter
 internal import JSON
 internal import Monitors
 internal import NetworkTopology
 internal import NIOCore
-package import QueryDistribution
+internal import QueryDistribution
 package import TrafficQueries
 internal import Transport
 package import Workloads
 internal import WorkloadService
 
 package struct MatchTranslation: Sendable {
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
     private let flowResolver: FlowResolver
     private let hosts: HostNames
     private let workloads: CurrentWorkloads
     private let indent: Int
 
     package init(
-        queries: QueryCoordinator, flowResolver: FlowResolver, hosts: HostNames, workloads: CurrentWorkloads,
+        traffic: TrafficService, flowResolver: FlowResolver, hosts: HostNames, workloads: CurrentWorkloads,
         indent: Int
     ) {
-        self.queries = queries
+        self.traffic = traffic
         self.flowResolver = flowResolver
         self.hosts = hosts
         self.workloads = workloads
         self.indent = indent
     }
+
+    /// A missing shard does not make a translation partial.
+    private var queries: QueryCoordinator { traffic.reader(as: .request, completeness: nil).queries }
 
     private static let definitionBytesMax = 4 * DefinitionLimits.textBytes
 
@@ -74,7 +78,7 @@ package struct MatchTranslation: Sendable {
             definition.set("match", .string(try await filter(match)))
             isChanged = true
         }
-        if await flowResolver.noteCustomFields(in: &definition) { isChanged = true }
+        if await flowResolver.noteCustomFields(in: &definition, queries) { isChanged = true }
         guard isChanged else { return request }
         var translated = request
         translated.http.body = ByteBuffer(bytes: JSONValue.object(definition).bytes(indent: 0))
@@ -97,7 +101,7 @@ package struct MatchTranslation: Sendable {
     /// The translation of a match expression in terms that mean the same beside custom fields.
     private func unambiguous(_ filter: String) async -> String {
         let definition = FlowDefinition(where: SampleFilter(written: filter))
-        let hasCustomFields: Bool = await !flowResolver.customFields(of: definition).isEmpty
+        let hasCustomFields: Bool = await !flowResolver.customFields(of: definition, queries).isEmpty
         return hasCustomFields ? FlowDefinition.expandingShortKeys(of: filter) : definition.filter ?? filter
     }
 

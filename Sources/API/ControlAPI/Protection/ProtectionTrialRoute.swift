@@ -8,16 +8,17 @@ internal import JSON
 internal import NIOCore
 internal import Protection
 internal import ProtectionService
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
 internal import ResponseCodes
+package import TrafficQueries
 internal import Transport
 
 package enum ProtectionTrialRoute {
     /// Unit: bytes of datagrams; more are read at a coarser tier.
     private static let trialBytesMax = 128 << 20
 
-    package static func route(_ queries: QueryCoordinator, indent: Int) -> Route {
+    package static func route(_ traffic: TrafficService, indent: Int) -> Route {
         Route(
             .post, "/history/protection/json", needs: .read, group: HistoryParameters.group,
             summary: "Try protection settings against the history",
@@ -35,8 +36,8 @@ package enum ProtectionTrialRoute {
             answer: .json(schema: #"{"type":"object"}"#),
             problems: Route.historyProblems
         ) { request in
-            let set = queries.definitions()
-            let interval = try request.interval(now: queries.now)
+            let set = traffic.definitions()
+            let interval = try request.interval(now: traffic.now)
             let policy = set.trialPolicy(of: try settings(in: request) ?? set.protection)
             let isExact = try request.isSet("exact")
             guard policy.groups.contains(where: { !$0.prefixes.isEmpty }) else {
@@ -44,7 +45,7 @@ package enum ProtectionTrialRoute {
                     #"the settings protect no prefix: add one, as in {"groups":{"web":{"prefixes":["192.0.2.0/24"]}}}"#)
             }
             return try await readingHistory {
-                let pages = try await queries.history.datagrams(
+                let pages = try await traffic.reader(for: request).history.datagrams(
                     of: .all, in: interval, needsPayload: false, bytesMax: isExact ? nil : trialBytesMax)
                 let trial = try await ProtectionTrial.run(
                     policy, topology: set.topology, tunnels: set.protectionState.tunnels, over: pages)

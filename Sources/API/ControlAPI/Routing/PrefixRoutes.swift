@@ -68,7 +68,7 @@ package struct PrefixRoutes: Sendable {
                 let neighbor = try await self.neighbor(of: request)
                 let top = try TopPrefixes(request, isIPv6: isIPv6)
                 let traffic = try await self.traffic(
-                    of: neighbor, isIPv6: isIPv6, bySource: top.isBySource, count: top.ranking.countMax)
+                    of: neighbor, isIPv6: isIPv6, bySource: top.isBySource, count: top.ranking.countMax, for: request)
                 return top.answer(neighbor, traffic, indent: indent)
             }
         } + [networks, prefix]
@@ -99,7 +99,7 @@ package struct PrefixRoutes: Sendable {
             var traffic: [PrefixTraffic] = []
             for isIPv6 in [false, true] {
                 traffic.append(
-                    try await self.traffic(of: neighbor, isIPv6: isIPv6, bySource: isBySource))
+                    try await self.traffic(of: neighbor, isIPv6: isIPv6, bySource: isBySource, for: request))
             }
             return try TopNetworks(request).answer(neighbor, traffic, indent: indent)
         }
@@ -142,16 +142,17 @@ package struct PrefixRoutes: Sendable {
         }
         let status: NeighborStatus? = await speaker?.status(of: name)
         let routes: RouteView? = await speaker?.routes(of: name)
-        request.warn(about: trafficService.caveats(ofNeighbor: name, status))
+        request.warn(about: trafficService.reader(for: request).caveats(ofNeighbor: name, status))
         return Neighbor(name: name, status: status, routes: routes)
     }
 
-    private func traffic(of neighbor: Neighbor, isIPv6: Bool, bySource: Bool, count: Int = 0) async throws
+    private func traffic(of neighbor: Neighbor, isIPv6: Bool, bySource: Bool, count: Int = 0, for request: RouteRequest)
+        async throws
         -> PrefixTraffic
     {
         try await PrefixTraffic(
             of: neighbor.name, announced: { neighbor.routes?.announced(around: $0) }, isIPv6: isIPv6,
-            bySource: bySource, count: count, trafficService, flow)
+            bySource: bySource, count: count, trafficService.reader(for: request), flow)
     }
 
     /// The neighbor that a request names.

@@ -9,17 +9,17 @@ internal import JSON
 internal import MetricCatalogue
 internal import NetworkTopology
 internal import NIOCore
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
 internal import ResponseCodes
 internal import TopologyImport
-internal import TrafficQueries
+package import TrafficQueries
 internal import Transport
 
 package enum TopologyImportRoutes {
     private static let formats = TopologyFile.Format.allCases.map(\.rawValue).joined(separator: ", ")
 
-    package static func routes(_ service: DefinitionService, queries: QueryCoordinator, indent: Int) -> [Route] {
+    package static func routes(_ service: DefinitionService, traffic: TrafficService, indent: Int) -> [Route] {
         [Route.Method.put, .post].map { method in
             Route(
                 method, "/topology/import/json", needs: DefinitionKind.topology.permissionToChange(service),
@@ -48,7 +48,7 @@ package enum TopologyImportRoutes {
             ) { request in
                 let isDryRun = try flag("dryRun", of: request)
                 let topology = try await read(
-                    request, queries, addingTo: flag("merge", of: request) ? service.active.topology : .empty)
+                    request, traffic, addingTo: flag("merge", of: request) ? service.active.topology : .empty)
                 if !isDryRun { _ = try await service.change(.put(name: "", .topology(topology))) }
                 return .json(indent: indent) { $0.value(.object(topology.document)) }
             }
@@ -69,7 +69,7 @@ package enum TopologyImportRoutes {
         return text == "true"
     }
 
-    private static func read(_ request: RouteRequest, _ queries: QueryCoordinator, addingTo base: Topology) async throws
+    private static func read(_ request: RouteRequest, _ traffic: TrafficService, addingTo base: Topology) async throws
         -> Topology
     {
         let body = request.http.body
@@ -110,9 +110,7 @@ package enum TopologyImportRoutes {
                 try topology(of: file, NodeInterfaces(), skipsConflicts: file.hasReportedNames)
             }
             // An import does not depend on the workers, and its response is not partial without them.
-            let known = await Completeness.$current.withValue(Completeness()) {
-                try? await NodeInterfaces(result, queries)
-            }
+            let known = try? await NodeInterfaces(result, traffic.queries(for: request).reporting(to: Completeness()))
             if file.hasReportedNames {
                 result = try await onFileThread { try topology(of: file, known ?? NodeInterfaces()) }
             }

@@ -12,6 +12,7 @@ internal import QueryDistribution
 internal import QueryScope
 internal import ResponseCodes
 internal import ShardEngine
+internal import TrafficQueries
 internal import Transport
 
 extension TopologyRoutes {
@@ -77,9 +78,9 @@ extension TopologyRoutes {
     private func hosts(_ query: HostQuery, from offset: Int = 0, matching words: SearchWords = SearchWords(""), for request: RouteRequest)
         async throws -> HTTPResponse
     {
-        let instant = queries.now
+        let instant = traffic.now
         let vendors = await definitions.vendorNames
-        let matches = try await queries.gather(HostSearchQuery(query, matching: words), at: instant)
+        let matches = try await traffic.queries(for: request).gather(HostSearchQuery(query, matching: words), at: instant)
         let all: [HostLocation] = matches.first
         if all.count == query.hostsMax, all.count == HostQuery.hostsMaxMax || request.text("maxHosts") == nil {
             request.warnings.add(.listTruncated, "only the first \(all.count) hosts are listed; continue with minMac", ["limit": all.count])

@@ -28,7 +28,7 @@ extension TopologyRoutes {
             let listed = page.part(of: links)
             let areFew = listed.count < min(topology.links.count, QueryLimits.agentsMax / 2)
             let agents = areFew ? topology.selector(ofNodes: listed.flatMap { [$0.end1.node, $0.end2.node] }) : .topology
-            let ends = try await traffic.linkEnds(of: agents, topology, at: queries.now)
+            let ends = try await traffic.reader(for: request).linkEnds(of: agents, topology, at: traffic.now)
             return .json(indent: indent) { json in
                 json.object { json in
                     for link in listed { json.member(link.name) { write(link, ends, &$0) } }
@@ -43,7 +43,7 @@ extension TopologyRoutes {
             details: Self.own + linkDetails, pathParameters: [Self.linkName],
             answer: .json(schema: APISchemas.topologyLink), problems: [404: "link not found"]
         ) { request in
-            let (link, ends) = try await find(request, at: queries.now)
+            let (link, ends) = try await find(request, at: traffic.now)
             return .json(indent: indent) { write(link, ends, &$0) }
         }
     }
@@ -61,7 +61,7 @@ extension TopologyRoutes {
             throw HTTPProblem.notFound("link not found; see /topology/links/json")
         }
         let selector = topology.selector(ofNodes: [link.end1.node, link.end2.node])
-        return (link, try await traffic.linkEnds(of: selector, topology, at: instant))
+        return (link, try await traffic.reader(for: request).linkEnds(of: selector, topology, at: instant))
     }
 
     var linkMetrics: Route {
@@ -76,8 +76,8 @@ extension TopologyRoutes {
             answer: .json(schema: APISchemas.metricArray),
             problems: [400: "invalid metrics, or the link is not connected to the node", 404: "link not found"]
         ) { request in
-            let terms = try understanding { try MetricTerm.list(request.parameter("metrics"), in: queries.catalogue) }
-            let instant = queries.now
+            let terms = try understanding { try MetricTerm.list(request.parameter("metrics"), in: traffic.catalogue) }
+            let instant = traffic.now
             let (link, ports) = try await find(request, at: instant)
             var ends = [link.end1, link.end2]
             if let node = request.values("node").last {
@@ -89,7 +89,7 @@ extension TopologyRoutes {
             var answers: [MetricAnswer] = []
             for end in ends {
                 let port = ports.port(at: end)
-                answers += try await traffic.metrics(
+                answers += try await traffic.reader(for: request).metrics(
                     terms, at: port, restOfLAG: port.map { ports.restOfLAG(at: $0, link) } ?? [], instant)
             }
             return .json(indent: indent) { json in

@@ -28,7 +28,7 @@ extension TopologyRoutes {
         ) { request in
             let page = try request.page()
             let topology = await definitions.current.topology
-            let ports = try await NodeInterfaces(topology, queries).unmatchedPorts(of: topology)
+            let ports = try await NodeInterfaces(topology, traffic.queries(for: request)).unmatchedPorts(of: topology)
                 .filter { page.matches([$0.place.node, $0.place.port]) }
             return .json(indent: indent) { json in
                 json.array { json in

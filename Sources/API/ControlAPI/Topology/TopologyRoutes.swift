@@ -10,20 +10,18 @@ internal import JSON
 internal import NetworkModel
 internal import NetworkTopology
 internal import Queries
-package import QueryDistribution
+internal import QueryDistribution
 internal import QueryScope
 package import TrafficQueries
 
 package struct TopologyRoutes: Sendable {
-    let queries: QueryCoordinator
     let resolver: AgentResolver
     let traffic: TrafficService
     /// Provides the topology.
     let definitions: DefinitionService
     let indent: Int
 
-    package init(queries: QueryCoordinator, resolver: AgentResolver, traffic: TrafficService, definitions: DefinitionService, indent: Int) {
-        self.queries = queries
+    package init(resolver: AgentResolver, traffic: TrafficService, definitions: DefinitionService, indent: Int) {
         self.resolver = resolver
         self.traffic = traffic
         self.definitions = definitions
@@ -49,7 +47,8 @@ package struct TopologyRoutes: Sendable {
             let page = try request.page()
             let topology = await definitions.current.topology
             let nodes = topology.nodes.filter { page.matches([$0.name, $0.agent?.description]) }
-            let agents = try await NodeAgents(queries.gather(AgentQuery(agents: .topology), at: queries.now), topology)
+            let found = try await traffic.queries(for: request).gather(AgentQuery(agents: .topology), at: traffic.now)
+            let agents = NodeAgents(found, topology)
             return .json(indent: indent) { json in
                 json.object { json in
                     for node in page.part(of: nodes) { json.member(node.name) { write(node, agents, topology, &$0) } }
@@ -69,8 +68,8 @@ package struct TopologyRoutes: Sendable {
             guard let node = topology.node(named: request.parameter("node")) else {
                 throw HTTPProblem.notFound("node not found; see /topology/nodes/json")
             }
-            let found = try await queries.gather(
-                AgentQuery(agents: topology.selector(ofNodes: [node.name])), at: queries.now)
+            let found = try await traffic.queries(for: request).gather(
+                AgentQuery(agents: topology.selector(ofNodes: [node.name])), at: traffic.now)
             return .json(indent: indent) { write(node, NodeAgents(found, topology), topology, &$0) }
         }
     }
@@ -95,7 +94,7 @@ package struct TopologyRoutes: Sendable {
             let page = try request.page()
             let selector = try await resolver.agents(of: request)
             let topology = await definitions.current.topology
-            let (listed, count) = try await queries.items(of: PortQuery.self, at: selector, page)
+            let (listed, count) = try await traffic.queries(for: request).items(of: PortQuery.self, at: selector, page)
             return .json(indent: indent) { json in
                 json.array { json in for port in listed { json.element { write(port, topology, &$0) } } }
             }.counting(count)
@@ -113,8 +112,8 @@ package struct TopologyRoutes: Sendable {
             answer: .json(schema: APISchemas.topologyPort), problems: [404: "interface not found in the topology"]
         ) { request in
             let topology = await definitions.current.topology
-            let selector = try await resolver.resolve(AgentSelector(listing: [request.parameter("agent")]))
-            let ports = try await queries.gather(PortQuery(agents: selector), at: queries.now)
+            let selector = try await resolver.resolve(AgentSelector(listing: [request.parameter("agent")]), for: request)
+            let ports = try await traffic.queries(for: request).gather(PortQuery(agents: selector), at: traffic.now)
             guard let port = ports.first(where: { String($0.ifIndex) == request.parameter("ifindex") }) else {
                 throw HTTPProblem.notFound("interface not found in the topology; see /topology/ports/ALL/json")
             }
@@ -134,12 +133,12 @@ package struct TopologyRoutes: Sendable {
             .get, "/topology/status/json", needs: .read, group: Self.group, summary: "Get the monitoring coverage of the topology",
             details: Self.own + "Counts of links and nodes by `status`, and of agents that match no node.",
             answer: .json(schema: #"{"type":"object","additionalProperties":true}"#)
-        ) { _ in
+        ) { request in
             let topology = await definitions.current.topology
-            let instant = queries.now
-            let found = try await queries.gather(AgentQuery(agents: .all), at: instant)
+            let instant = traffic.now
+            let found = try await traffic.queries(for: request).gather(AgentQuery(agents: .all), at: instant)
             let agents = NodeAgents(found, topology)
-            let links = try await traffic.linkCountsByStatus(topology, agents, at: instant)
+            let links = try await traffic.reader(for: request).linkCountsByStatus(topology, agents, at: instant)
             let nodes = Dictionary(grouping: topology.nodes) { agents.status($0.name) }.mapValues(\.count)
             return .json(indent: indent) { json in
                 json.object { json in
@@ -160,7 +159,7 @@ package struct TopologyRoutes: Sendable {
         ) { request in
             let page = try request.page()
             let topology = await definitions.current.topology
-            let found = try await queries.gather(AgentQuery(agents: .all), at: queries.now)
+            let found = try await traffic.queries(for: request).gather(AgentQuery(agents: .all), at: traffic.now)
             let unknown = NodeAgents(found, topology).unknown.filter { page.matches([$0.address.description, $0.hostName]) }
             return .json(indent: indent) { json in
                 json.array { json in

@@ -4,10 +4,11 @@ internal import APISupport
 internal import Bytes
 package import HTTPRouter
 internal import JSON
-package import QueryDistribution
+internal import QueryDistribution
 internal import ResponseCodes
 internal import ShardEngine
 internal import Supervision
+package import TrafficQueries
 internal import Transport
 internal import Workloads
 package import WorkloadService
@@ -16,7 +17,7 @@ package struct WorkloadRoutes: Sendable {
     private let service: WorkloadService
     private let hosts: HostResolver
     private let pods: PodWatcher
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
     private let indent: Int
 
     private static let group = "Workloads"
@@ -31,12 +32,12 @@ package struct WorkloadRoutes: Sendable {
     private static let addressesMax = 1000, occupantsMax = 16, listedBytesMax = 32 << 20
 
     package init(
-        _ service: WorkloadService, hosts: HostResolver, pods: PodWatcher, queries: QueryCoordinator, indent: Int
+        _ service: WorkloadService, hosts: HostResolver, pods: PodWatcher, traffic: TrafficService, indent: Int
     ) {
         self.service = service
         self.hosts = hosts
         self.pods = pods
-        self.queries = queries
+        self.traffic = traffic
         self.indent = indent
     }
 
@@ -91,7 +92,7 @@ package struct WorkloadRoutes: Sendable {
     private func apply(_ changes: [WorkloadRequest], of request: RouteRequest) async throws -> HTTPResponse {
         let before = try await service.table()
         let term = try await service.update { table in
-            let now = queries.now.nanoseconds
+            let now = traffic.now.nanoseconds
             var takesAddress = false
             for change in changes {
                 takesAddress = takesAddress || change.takesAddress(in: table, now: now)
@@ -261,7 +262,7 @@ package struct WorkloadRoutes: Sendable {
                     "address: expected 1 to \(Self.addressesMax) IP addresses, separated by commas")
             }
             let table = try await service.table()
-            let time = try time("time", of: request) ?? queries.now.nanoseconds
+            let time = try time("time", of: request) ?? traffic.now.nanoseconds
             lazy var occupants = table.occupants(at: time)
             var owners = JSONObject()
             var body = JSONObject()
@@ -285,7 +286,7 @@ package struct WorkloadRoutes: Sendable {
     }
 
     private func time(_ name: String, of request: RouteRequest) throws -> Int64? {
-        try request.time(name, now: queries.now.nanoseconds / Workload.millisecond).map {
+        try request.time(name, now: traffic.now.nanoseconds / Workload.millisecond).map {
             $0 * Workload.millisecond
         }
     }

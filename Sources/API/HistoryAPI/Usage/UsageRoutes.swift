@@ -9,18 +9,16 @@ package import HTTPRouter
 internal import JSON
 internal import Labels
 internal import Monitors
-package import QueryDistribution
+internal import QueryDistribution
 package import TrafficQueries
 internal import Transport
 
 package struct UsageRoutes: Sendable {
-    private let queries: QueryCoordinator
     private let resolver: AgentResolver
     private let traffic: TrafficService
     private let indent: Int
 
-    package init(queries: QueryCoordinator, resolver: AgentResolver, traffic: TrafficService, indent: Int) {
-        self.queries = queries
+    package init(resolver: AgentResolver, traffic: TrafficService, indent: Int) {
         self.resolver = resolver
         self.traffic = traffic
         self.indent = indent
@@ -76,7 +74,7 @@ package struct UsageRoutes: Sendable {
             response.headers["content-disposition"] = fileName.contentDisposition
             return response
         }
-        return [json, csv].map { $0.joiningFacts(of: resolver.labels) }
+        return [json, csv]
     }
 
     private func table(_ report: UsageReport, as format: TableFormat, _ request: RouteRequest) throws
@@ -89,13 +87,13 @@ package struct UsageRoutes: Sendable {
     private func report(_ request: RouteRequest) async throws -> UsageReport {
         let unlabeled = try await query(request)
         let selection = try await UsageSelection(unlabeled, request, resolver)
-        let result = try await queries.history.usage(selection.query)
+        let result = try await traffic.reader(for: request).history.usage(selection.query)
         let table = resolver.labels.latestTable
-        let assignedNames: AssignedNameTable = queries.definitions().assignedNames
+        let assignedNames: AssignedNameTable = traffic.definitions().assignedNames
         let report = UsageReport(
             result, selection, count: unlabeled.count, assignedNames: assignedNames,
             currentName: { table?.devices[$0]?.name })
-        request.warn(about: await traffic.caveats(of: selection.query))
+        request.warn(about: await traffic.reader(for: request).caveats(of: selection.query))
         warn(about: report, in: request)
         for warning in selection.warnings(aboutNamesChangedSinceThen: assignedNames) { request.warnings.add(warning) }
         if try request.count == nil, report.omitsRows, unlabeled.count < UsageQuery.countMax {
@@ -106,7 +104,7 @@ package struct UsageRoutes: Sendable {
     }
 
     private func query(_ request: RouteRequest) async throws -> UsageQuery {
-        let interval = try request.interval(now: queries.now)
+        let interval = try request.interval(now: traffic.now)
         var query = UsageQuery(agents: try await resolver.namedAgents(of: request), interval: interval)
         query.isSum = try request.isSet("sum")
         query.listsPeriods = try request.isSet("breakdown")
@@ -131,7 +129,7 @@ package struct UsageRoutes: Sendable {
             query.ranking = ranking
         }
         query.filter = try await PortParameters(
-            request: request, queries: queries, resolver: resolver, known: Self.parameters, isStrict: true
+            request: request, traffic: traffic, resolver: resolver, known: Self.parameters, isStrict: true
         )
         .filter(of: query.agents)
         return query

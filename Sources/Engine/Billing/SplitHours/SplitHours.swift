@@ -5,7 +5,7 @@ internal import Bytes
 internal import History
 
 struct SplitHours {
-    typealias Part = (host: any HistoryHost, scan: UsageScan)
+    typealias Part = (host: any HistorySource, scan: UsageScan)
 
     private let parts: [Part]
     /// From the first time that any host holds to the last.

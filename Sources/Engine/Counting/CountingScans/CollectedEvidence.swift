@@ -20,6 +20,8 @@ package struct CollectedEvidence: Sendable {
     package private(set) var count = 0
     package var start: Int64 { slots.interval.lowerBound }
     package var end: Int64 { slots.interval.upperBound }
+    /// Whether its rules may be reused. If they lack a shard, its packets count twice when it returns.
+    package var isFinal: Bool { count > 0 && gap == nil }
     var isOverLimit: Bool { count > CountingEvidence.observationsMax }
 
     mutating func add(_ part: EvidencePart) {

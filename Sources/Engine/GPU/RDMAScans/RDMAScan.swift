@@ -15,7 +15,7 @@ package struct RDMAScan: Sendable {
     }
 
     private struct Part {
-        let host: any HistoryHost
+        let host: any HistorySource
         let scope: PassScope
     }
 
@@ -93,7 +93,7 @@ package struct RDMAScan: Sendable {
         throw HistoryError.busy
     }
 
-    private static func send<Request: HistoryRequest>(_ request: Request, to host: any HistoryHost) async throws
+    private static func send<Request: HistoryRequest>(_ request: Request, to host: any HistorySource) async throws
         -> Request.Response
     {
         for _ in 1..<attemptsMax {

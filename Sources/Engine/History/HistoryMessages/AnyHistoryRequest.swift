@@ -11,8 +11,8 @@ package import Wire
 /// A request of any type, as a message.
 package struct AnyHistoryRequest: WireCodable, Sendable {
     package let request: any HistoryRequest
-    /// Whether a background job waits for the response; see ``QueryClass``.
-    package let isForJob: Bool
+    /// Workers treat a download like any other request, so it arrives as one.
+    package let queryClass: QueryClass
 
     /// No request has this number.
     private static let archivePrefix: UInt8 = 90
@@ -20,16 +20,16 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
         RequestTypes.history + RequestTypes.counting + RequestTypes.hosts + RequestTypes.sampling + RequestTypes.rdma
         + RequestTypes.billing
 
-    package init(_ request: any HistoryRequest) {
+    package init(_ request: any HistoryRequest, as queryClass: QueryClass) {
         self.request = request
-        isForJob = QueryClass.current == .job
+        self.queryClass = queryClass
     }
 
     package func encode(into writer: inout WireWriter) {
         if request is any AddressedToArchive { writer.write(byte: AnyHistoryRequest.archivePrefix) }
         writer.write(byte: type(of: request).number)
         request.encode(into: &writer)
-        writer.write(isForJob)
+        writer.write(queryClass == .job)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -40,6 +40,7 @@ package struct AnyHistoryRequest: WireCodable, Sendable {
             throw reader.fault(.badValue)
         }
         request = try (isForArchive ? type.archiveRequestType : type).init(from: &reader)
-        isForJob = try reader.value()
+        let isForJob: Bool = try reader.value()
+        queryClass = isForJob ? .job : .request
     }
 }

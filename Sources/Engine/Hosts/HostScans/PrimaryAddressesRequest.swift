@@ -36,7 +36,7 @@ extension HistoryCoordinator {
     }
 }
 
-extension HistoryHost {
+extension HistorySource {
     fileprivate func send(_ keys: [IPAddress], of new: PublishedAddresses, base: UInt64?) async throws -> Bool {
         let changes = Dictionary(uniqueKeysWithValues: keys.map { ($0, new.table[$0] ?? $0) })
         return try await respond(to: PrimaryAddressesRequest(changes: changes, base: base, version: new.version))

@@ -2,7 +2,7 @@
 
 internal import AgentCoverage
 internal import Bytes
-internal import CountingAnalysis
+package import CountingAnalysis
 internal import FabricHealth
 internal import History
 internal import NetworkModel
@@ -10,12 +10,12 @@ internal import QueryDistribution
 internal import QueryScope
 
 extension CountingMonitor {
-    nonisolated func knownPorts(in scope: CountingScope, during window: Range<Int64>) async -> KnownPorts {
+    package nonisolated func knownPorts(in scope: CountingScope, during window: Range<Int64>) async -> KnownPorts {
         var known = KnownPorts()
         known.isSubset = scope != .network
         // The other end of a link counts its packets only if all its ports are selected.
         guard scope.source == nil, scope.agents.selectsAllSources else { return known }
-        let report = await fabric.current()
+        let report = await fabric.current(reportingTo: nil)
         let graph = report.survey(during: window).graph
         let stored = report.liveness.inventory
         func isSelected(_ agent: IPAddress) -> Bool { scope.agents.selects(agent, in: stored) }
@@ -39,7 +39,6 @@ extension CountingMonitor {
 
 extension AgentSelector {
     func selects(_ agent: IPAddress, in stored: StoredInventory) -> Bool {
-        let needsNode = [.topology, .edge, .core].contains(base)
-        return mayInclude(agent) && (!needsNode || stored.switches[agent]?.node != nil)
+        mayInclude(agent) && (!dependsOnLinks || stored.switches[agent]?.node != nil)
     }
 }

@@ -22,19 +22,25 @@ internal import ShardEngine
 package import Supervision
 
 package actor CountingMonitor: PersistentService {
-    private typealias Request = RecentInferences.Request
-    private typealias Inference = RecentInferences.Inference
+    private struct Request: Equatable {
+        let scope: CountingScope
+        let window: Range<Int64>
+        let topologyVersion: UInt64
+        let identities: IdentityHistory
+        let usesDatedLinks: Bool
+
+        var includesPresent: Bool { window.upperBound == .max }
+    }
 
     private struct UnsampledSearch {
         let agents: AgentSelector
         let absence: SamplingAbsence
         let result: UnsampledTraffic
-        let expiry = ContinuousClock.now + CountingMonitor.presentReuse.limit
+        let expiry = ContinuousClock.now + CountingMonitor.searchLifetime
     }
 
     let queries: QueryCoordinator
     let fabric: FabricMonitor
-    package nonisolated let matchingRules = MatchingRuleCache()
     private let store: RecordStore
     private let logger: Logger
     private let isReplay: @Sendable () -> Bool
@@ -46,7 +52,7 @@ package actor CountingMonitor: PersistentService {
     /// The recent epochs whose evidence was read, and the topology that applied.
     private var examined: [Range<Int64>] = []
     private var topologyVersion: UInt64?
-    private var inferences = RecentInferences()
+    private let inferences: ResultCache<Request, InferredRules> = ResultCache(countMax: 32)
     private var searches: [UnsampledSearch] = []
     /// The time for which the job has last prepared the rules.
     private var prepared: Int64?
@@ -65,10 +71,9 @@ package actor CountingMonitor: PersistentService {
     private static let replayPauseMax = Duration.seconds(2)
     /// The longest range with which a console page opens: one day. Unit: nanoseconds.
     private static let preparedLength: Int64 = 86_400_000_000_000
-    /// A faster inference is repeated for each query. A slower one is reused for a multiple of the time that it took.
-    private static let reusedDurationMin = Duration.milliseconds(25)
-    private static let presentReuse = (factor: 20, limit: Duration.seconds(60))
-    private static let pastReuse = (factor: 1_000, limit: Duration.seconds(3_600))
+    private static let presentReuse: Reuse = Reuse(factor: 20, atMost: .seconds(60), costMin: .milliseconds(25))
+    private static let pastReuse: Reuse = Reuse(factor: 1_000, atMost: .seconds(3_600), costMin: .milliseconds(25))
+    private static let searchLifetime: Duration = .seconds(60)
 
     package init(
         queries: QueryCoordinator, fabric: FabricMonitor, records: RecordBackend, leader: LeaderStatus, logger: Logger,
@@ -97,10 +102,10 @@ package actor CountingMonitor: PersistentService {
     /// - Parameter mayBeStale: whether the client accepts rules that lag behind the present.
     /// - Throws: `HistoryError`.
     package func schedule(
-        for scope: CountingScope, in interval: Range<Int64>, mayBeStale: Bool = false
+        for scope: CountingScope, in interval: Range<Int64>, mayBeStale: Bool = false, _ queries: QueryCoordinator
     ) async throws -> CountingSchedule {
         let now = now
-        if scope == .network { try await updateTimeline(at: now) }
+        if scope == .network { try await updateTimeline(at: now, queries) }
         let identities = await queries.history.identities()
         let known = scope == .network ? timeline : CountingTimeline()
         var schedule = CountingSchedule()
@@ -112,24 +117,26 @@ package actor CountingMonitor: PersistentService {
             ? CountingTimeline.windows(at: now).reversed().map { CountingWindow(times: $0, evidence: $0) }
             : CountingWindow.ofPart(during: interval, at: now)
         for window in windows where !known.covers(window.times.clamped(to: interval)) {
-            if mayBeStale, let rules = await provisionalRules(for: window.times, known) {
+            if mayBeStale, let rules = await provisionalRules(for: window.times, known, queries) {
                 schedule.windows.append(CountingPeriod(window.times, rules))
                 continue
             }
-            let inference = try await inference(scope, window.evidence)
-            schedule.windows += window.applicable(inference.rules.periods).filter { $0.interval.overlaps(interval) }
+            let inferred = try await rules(scope, window.evidence, queries)
+            schedule.windows += window.applicable(inferred.periods).filter { $0.interval.overlaps(interval) }
         }
         return schedule
     }
 
     /// Inferring the present all the time would cost a large fabric a twentieth of a core. So its first visitor gets
     /// the rules of the previous epoch while those of the present are inferred.
-    private func provisionalRules(for window: Range<Int64>, _ known: CountingTimeline) async -> CountingRules? {
+    private func provisionalRules(for window: Range<Int64>, _ known: CountingTimeline, _ queries: QueryCoordinator)
+        async -> CountingRules?
+    {
         guard window.upperBound == .max, await isLargeFabric else { return nil }
         guard let previous = known.periods.last, previous.interval.upperBound == window.lowerBound else { return nil }
-        let request = await request(.network, window)
-        guard !inferences.isUsable(request) else { return nil }
-        Task { try? await refresh(request) }
+        let request = await request(.network, window, queries)
+        guard inferences[request]?.isUsable() != true else { return nil }
+        Task { try? await refresh(request, queries) }
         return previous.withCurrentAddresses(await queries.history.identities()).rules
     }
 
@@ -137,7 +144,8 @@ package actor CountingMonitor: PersistentService {
 
     /// nil if all ports of the selected switches have sampled.
     /// - Throws: `HistoryError`.
-    package func unsampledTraffic(among agents: AgentSelector, in interval: Range<Int64>) async throws
+    package func unsampledTraffic(among agents: AgentSelector, in interval: Range<Int64>, _ queries: QueryCoordinator)
+        async throws
         -> UnsampledTraffic?
     {
         await fabric.waitForInventory()
@@ -150,7 +158,7 @@ package actor CountingMonitor: PersistentService {
         // What a port leads to rarely changes, so the last minutes also serve for the past.
         let uplinks =
             absence.hasPorts
-            ? try await inference(CountingScope(agents: agents), presentWindow).rules.uplinks : UplinkEvidence()
+            ? try await rules(CountingScope(agents: agents), presentWindow, queries).uplinks : UplinkEvidence()
         let survey = await fabric.surveyed().survey
         let result = UnsampledTraffic(absence, in: survey.graph, uplinks: uplinks, isSelected: isSelected)
         if survey.portCount > DeviceReader.pageSize, searches.count < Self.searchesMax {
@@ -162,8 +170,8 @@ package actor CountingMonitor: PersistentService {
     private var presentWindow: Range<Int64> { CountingTimeline.windows(at: now)[0] }
 
     /// Of the last five to ten minutes.
-    package func roles(in scope: CountingScope = .network) async throws -> RoleSurvey {
-        guard let roles = try await inference(scope, presentWindow).rules.roles else {
+    package func roles(in scope: CountingScope = .network, _ queries: QueryCoordinator) async throws -> RoleSurvey {
+        guard let roles = try await rules(scope, presentWindow, queries).roles else {
             throw HistoryError.invalidResponse
         }
         return roles
@@ -171,67 +179,60 @@ package actor CountingMonitor: PersistentService {
 
     // MARK: Inference
 
-    private func inference(_ scope: CountingScope, _ window: Range<Int64>, isForJob: Bool = false) async throws
-        -> Inference
+    private func rules(_ scope: CountingScope, _ window: Range<Int64>, _ queries: QueryCoordinator) async throws
+        -> InferredRules
     {
-        let request = await request(scope, window)
-        if !inferences.isCurrent(request) {
-            let isPrepared = scope == .network && request.includesPresent && recentlyPrepared != nil
-            let isLeftToJob = isPrepared && inferences.isUsable(request, for: Self.period)
-            if !inferences.isUsable(request) || isForJob {
-                try await refresh(request)
-            } else if !isLeftToJob {
-                Task { try? await refresh(request) }
-            }
+        try await inference(scope, window, queries).value
+    }
+
+    private func inference(
+        _ scope: CountingScope, _ window: Range<Int64>, _ queries: QueryCoordinator, isForJob: Bool = false
+    ) async throws -> ResultCache<Request, InferredRules>.Entry {
+        let request: Request = await request(scope, window, queries)
+        if let known = inferences[request], known.isFresh || (known.isUsable() && !isForJob) {
+            let isPrepared: Bool = scope == .network && request.includesPresent && recentlyPrepared != nil
+            let isLeftToJob: Bool = isPrepared && known.isUsable(for: Self.period)
+            if !known.isFresh, !isLeftToJob { Task { try? await refresh(request, queries) } }
+            return known
         }
+        try await refresh(request, queries)
         guard let inference = inferences[request] else { throw HistoryError.busy }
         return inference
     }
 
-    private func request(_ scope: CountingScope, _ window: Range<Int64>) async -> Request {
+    private func request(_ scope: CountingScope, _ window: Range<Int64>, _ queries: QueryCoordinator) async -> Request {
         let moves = await queries.history.identities().filter { $0.hasMoved && $0.affects(window) }
         return Request(
-            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves)
+            scope: scope, window: window, topologyVersion: queries.definitions().topology.version, identities: moves,
+            usesDatedLinks: scope.agents.dependsOnLinks && queries.context.facts != nil)
     }
 
-    private func refresh(_ request: Request) async throws {
+    private func refresh(_ request: Request, _ queries: QueryCoordinator) async throws {
         let isLive = CountingWindow.isLive(evidence: request.window, at: now)
         let queue = isLive ? presentComputations : computations
-        try await queue.run(request) { try await self.infer(request) }
+        let reuse: Reuse = request.includesPresent || isReplay() ? Self.presentReuse : Self.pastReuse
+        try await queue.run(request) { [inferences] in
+            try await inferences.result(for: request) {
+                let (collected, rules) = try await self.inferRules(request.scope, request.window, queries)
+                return (rules, collected.isFinal ? reuse : .never)
+            }
+        }
     }
-
-    @concurrent
-    private nonisolated func infer(_ request: Request) async throws {
-        guard await !inferences.isCurrent(request) else { return }
-        let begin = ContinuousClock.now
-        let (collected, rules) = try await inferRules(request.scope, request.window)
-        let duration = ContinuousClock.now - begin
-        let reuse = request.includesPresent || isReplay() ? Self.presentReuse : Self.pastReuse
-        // Rules that lack a shard would count its packets twice when it returns.
-        let isReusable = duration >= Self.reusedDurationMin && collected.gap == nil && collected.count > 0
-        let lifetime = isReusable ? min(duration * reuse.factor, reuse.limit) : .zero
-        await retain(
-            Inference(request: request, rules: rules, expiry: .now + lifetime, usableUntil: .now + lifetime * 2))
-    }
-
-    private func retain(_ inference: Inference) { inferences.add(inference) }
 
     @concurrent
     private nonisolated func inferRules(
-        _ scope: CountingScope, _ window: Range<Int64>, previous: CountingRules? = nil
+        _ scope: CountingScope, _ window: Range<Int64>, previous: CountingRules? = nil, _ queries: QueryCoordinator
     ) async throws -> (CollectedEvidence, InferredRules) {
         // Gaps here are not those of the request that happened to start the inference.
-        try await Completeness.$current.withValue(nil) {
-            let collected = try await queries.history.countingEvidence(
-                of: scope.agents, source: scope.source, in: window)
-            let known = collected.count > 0 ? await knownPorts(in: scope, during: window) : KnownPorts()
-            let isPresent = window.upperBound == .max
-            var options = InferenceOptions()
-            options.previousRules = previous
-            options.needsRoles = isPresent
-            if isPresent { options.unsampledPorts = await unsampledPorts(since: collected.start) }
-            return (collected, try await queries.history.inferRules(of: window, collected, known, options))
-        }
+        let history: HistoryCoordinator = queries.reporting(to: nil).history
+        let collected = try await history.countingEvidence(of: scope.agents, source: scope.source, in: window)
+        let known = collected.count > 0 ? await knownPorts(in: scope, during: window) : KnownPorts()
+        let isPresent = window.upperBound == .max
+        var options = InferenceOptions()
+        options.previousRules = previous
+        options.needsRoles = isPresent
+        if isPresent { options.unsampledPorts = await unsampledPorts(since: collected.start) }
+        return (collected, try await history.inferRules(of: window, collected, known, options))
     }
 
     // MARK: The timeline
@@ -265,19 +266,19 @@ package actor CountingMonitor: PersistentService {
 
     private func prepare() async throws {
         let now = dataTime
-        try await updateTimeline(at: now)
+        try await updateTimeline(at: now, queries)
         // In a huge fabric an inference takes seconds, for which no page should wait.
         guard await fabric.report.isComplete, await fabric.report.survey.portCount > FabricMonitor.hugeFabric else {
             return
         }
         let windows = CountingTimeline.windows(at: now)
-        _ = try await inference(.network, windows[0], isForJob: true)
+        _ = try await inference(.network, windows[0], queries, isForJob: true)
         let recent = max(0, now - Self.preparedLength)..<now
         let past = windows.dropFirst().filter { !timeline.covers($0.clamped(to: recent)) }
         unreusableWindows.removeAll { !past.contains($0) }
         for window in past where !unreusableWindows.contains(window) {
-            guard let inference = try? await inference(.network, window, isForJob: true) else { continue }
-            if inference.usableUntil <= .now { unreusableWindows.append(window) }
+            guard let inference = try? await inference(.network, window, queries, isForJob: true) else { continue }
+            if !inference.isUsable() { unreusableWindows.append(window) }
         }
         prepared = now
     }
@@ -286,7 +287,7 @@ package actor CountingMonitor: PersistentService {
         CountingTimeline.recentEpochs(at: now).filter { !timeline.covers($0) && !examined.contains($0) }
     }
 
-    private func updateTimeline(at now: Int64) async throws {
+    private func updateTimeline(at now: Int64, _ queries: QueryCoordinator) async throws {
         // A coordinator that does not lead, or cannot reach its store, infers all that it needs.
         if !persistence.isLoaded, !persistence.isFailing {
             await JobClock.machine.wait(for: Task { _ = try? await load() }, atMost: .seconds(1))
@@ -294,7 +295,7 @@ package actor CountingMonitor: PersistentService {
         if !lagUnawareStarts.isEmpty { discardLAGUnawareRules(given: await fabric.surveyed().liveness.inventory) }
         let version = queries.definitions().topology.version
         guard version != topologyVersion || !unexaminedEpochs(at: now).isEmpty else { return }
-        try await computations.run(nil) { try await self.addEpochs(topologyVersion: version, at: now) }
+        try await computations.run(nil) { try await self.addEpochs(topologyVersion: version, at: now, queries) }
     }
 
     /// Their times are then inferred from the history.
@@ -307,7 +308,7 @@ package actor CountingMonitor: PersistentService {
         writeBehind()
     }
 
-    private func addEpochs(topologyVersion version: UInt64, at now: Int64) async throws {
+    private func addEpochs(topologyVersion version: UInt64, at now: Int64, _ queries: QueryCoordinator) async throws {
         let recent = CountingTimeline.recentEpochs(at: now)
         // Whoever corrects the topology expects to see the effect on the last minutes.
         if version != topologyVersion ?? version, let start = recent.first?.lowerBound {
@@ -320,7 +321,7 @@ package actor CountingMonitor: PersistentService {
             let identities = await queries.history.identities()
             let previous = timeline.periods.last { $0.interval.upperBound == epoch.lowerBound }
             let periods = try await lastingPeriods(
-                of: epoch, previous: previous?.withCurrentAddresses(identities).rules)
+                of: epoch, previous: previous?.withCurrentAddresses(identities).rules, queries)
             // The evidence may have the addresses from before or after a move that was recognized meanwhile.
             guard await queries.history.identities().filter(\.hasMoved) == identities.filter(\.hasMoved) else { return }
             for period in periods {
@@ -336,11 +337,10 @@ package actor CountingMonitor: PersistentService {
     /// With the previous rules if they still fit. Empty if better evidence may become available.
     @concurrent
     private nonisolated func lastingPeriods(
-        of epoch: Range<Int64>, previous: CountingRules?
+        of epoch: Range<Int64>, previous: CountingRules?, _ queries: QueryCoordinator
     ) async throws -> [CountingPeriod] {
-        let (collected, rules) = try await inferRules(.network, epoch, previous: previous)
-        let isFinal = collected.count > 0 && collected.gap == nil
-        return isFinal ? rules.periods : []
+        let (collected, rules) = try await inferRules(.network, epoch, previous: previous, queries)
+        return collected.isFinal ? rules.periods : []
     }
 
     // MARK: Storage
@@ -379,4 +379,9 @@ package actor CountingMonitor: PersistentService {
     }
 
     package func unloadStorage() async { await store.unload() }
+}
+
+extension ResultCache.Entry {
+    /// Expired rules serve queries for another lifetime, while the next ones are inferred.
+    fileprivate func isUsable(for duration: Duration = .zero) -> Bool { timeLeft + lifetime > duration }
 }

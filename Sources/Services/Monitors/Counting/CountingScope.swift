@@ -4,8 +4,8 @@ package import AgentRecords
 package import QueryScope
 
 package struct CountingScope: Equatable, Sendable {
-    let agents: AgentSelector
-    let source: SourceName?
+    package let agents: AgentSelector
+    package let source: SourceName?
 
     package static let network = CountingScope(agents: .all)
 

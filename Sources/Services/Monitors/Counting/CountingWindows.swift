@@ -1,19 +1,19 @@
 // The windows for which the rules of a part of the network are inferred. Those rules are not stored, and other evidence
 // can give other rules. So the windows do not depend on the present, and a total does not change with its age.
 
-internal import PacketCounting
+package import PacketCounting
 
-struct CountingWindow: Equatable {
+package struct CountingWindow: Equatable, Sendable {
     /// The times to which the rules apply, and those whose samples are the evidence. Unit: nanoseconds since the Unix
     /// epoch.
-    let times: Range<Int64>, evidence: Range<Int64>
+    package let times: Range<Int64>, evidence: Range<Int64>
 
     private static let lengthMin = 4 * CountingTimeline.epoch
     /// Each window takes a scan, so an interval that is longer than this many gets windows of four times the length.
     private static let countMax: Int64 = 6
 
     /// In order. All intervals of up to two hours have the same windows, so their totals add up.
-    static func ofPart(during interval: Range<Int64>, at now: Int64) -> [CountingWindow] {
+    package static func ofPart(during interval: Range<Int64>, at now: Int64) -> [CountingWindow] {
         let first = min(max(0, interval.lowerBound), now)
         let last = min(max(first, interval.upperBound - 1), now)
         var length = lengthMin
@@ -35,7 +35,7 @@ struct CountingWindow: Equatable {
     }
 
     /// The periods that were inferred from the evidence, limited to the window's own times.
-    func applicable(_ periods: [CountingPeriod]) -> [CountingPeriod] {
+    package func applicable(_ periods: [CountingPeriod]) -> [CountingPeriod] {
         periods.filter { $0.interval.overlaps(times) }.map { CountingPeriod($0.interval.clamped(to: times), $0.rules) }
     }
 }

@@ -55,9 +55,9 @@ extension FabricMonitor {
     private func read<Result: Sendable>(
         _ scan: inout ForwardingScan, _ query: @Sendable (ForwardingSamples) async throws -> Result
     ) async throws -> Result {
-        let samples = ForwardingSamples(history: queries.history, scan: scan)
         let completeness = Completeness()
-        let result: Result = try await Completeness.$current.withValue(completeness) { try await query(samples) }
+        let samples = ForwardingSamples(history: queries.reporting(to: completeness).history, scan: scan)
+        let result: Result = try await query(samples)
         if completeness.share?.isComplete == false { scan.isComplete = false }
         return result
     }

@@ -19,7 +19,7 @@ extension FabricMonitor {
     /// the graph.
     func surveyed() async -> FabricReport {
         guard !hasPolled else { return report }
-        return await Completeness.$current.withValue(nil) { await current() }
+        return await current(reportingTo: nil)
     }
 
     /// Assigning a name changes no revision in the shards, and may be for a switch that they no longer have.
@@ -37,7 +37,7 @@ extension FabricMonitor {
     }
 
     func gather(
-        at instant: Instant, _ evaluation: Evaluation
+        at instant: Instant, _ evaluation: Evaluation, _ queries: QueryCoordinator
     ) async throws -> (reading: FabricReading, shardCount: Int) {
         let faults = try await queries.gather(FabricQuery(allPorts: false), at: instant)
         let reader = DeviceReader(queries: queries, summary: faults, instant: instant)
@@ -48,9 +48,9 @@ extension FabricMonitor {
         }
         var reading = FabricReading(agents: withPausesCorrected(faults.devices))
         let completeness = Completeness()
-        let read: Void? = try? await Completeness.$current.withValue(completeness) {
-            try await readChanges(reader, into: &reading, comparesCounters: takesTurns && evaluation.isPeriodic)
-        }
+        let ofChanges = DeviceReader(queries: queries.reporting(to: completeness), summary: faults, instant: instant)
+        let read: Void? = try? await readChanges(
+            ofChanges, into: &reading, comparesCounters: takesTurns && evaluation.isPeriodic)
         // A page that fails is read by the next poll, and does not make this one's faults partial.
         reading.hasAllChanges = read != nil && completeness.share?.isComplete != false
         if takesTurns { schedule.note(reading) }
@@ -106,7 +106,7 @@ extension FabricMonitor {
         if let failure { throw failure }
         guard !compared.isEmpty else { return }
         let farPorts = tracker.builder.farPorts(of: compared, in: report.survey.graph)
-        let farEnds = try await queries.gather(PortSeriesQuery(ports: farPorts), at: reader.instant)
+        let farEnds = try await reader.queries.gather(PortSeriesQuery(ports: farPorts), at: reader.instant)
         // Without the far ends, a known loss would vanish.
         guard farEnds.shardCount >= reader.summary.shardCount else { return }
         reading.farEnds = farEnds.devices

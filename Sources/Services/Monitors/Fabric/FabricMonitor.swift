@@ -14,7 +14,7 @@ package import Logging
 package import NetworkModel
 internal import NetworkTopology
 package import QueryDistribution
-internal import QueryScope
+package import QueryScope
 package import RecordStorage
 internal import SamplingScans
 internal import ShardEngine
@@ -34,9 +34,7 @@ package actor FabricMonitor: PersistentService {
     private let reportedNeighbors: @Sendable () async -> [PolledDevice]
     private let collector: @Sendable () -> CollectorStatus
     private let storage: InventoryStorage
-    private let storedIdentities: StoredIdentities
-    /// Every query of the history needs them, and must not wait for a poll. nil without the inventory.
-    private let ownIdentities = Mutex<IdentityHistory?>(nil)
+    private let identities: KnownIdentities
     private var recordedPasts: [IPAddress: SwitchPast] = [:]
     private let catchingUp = Atomic(false)
     private let overloaded = Atomic(false)
@@ -85,7 +83,7 @@ package actor FabricMonitor: PersistentService {
     ///   - reportedNeighbors: LLDP neighbors from outside sFlow. It is called for each survey, and must not wait for
     ///     the network.
     package init(
-        queries: QueryCoordinator, records: RecordBackend, leader: LeaderStatus,
+        queries: QueryCoordinator, identities: KnownIdentities, records: RecordBackend, leader: LeaderStatus,
         collector: @escaping @Sendable () -> CollectorStatus, logger: Logger,
         pfcReversed: [AddressPrefix] = [], gradesLinksByImpact: Bool = false,
         reportedNeighbors: @escaping @Sendable () async -> [PolledDevice] = { [] }
@@ -95,11 +93,10 @@ package actor FabricMonitor: PersistentService {
         self.pfcReversed = PrefixSet(pfcReversed)
         tracker = FabricTracker(gradesLinksByImpact: gradesLinksByImpact)
         storage = InventoryStorage(in: records, logger: logger)
-        storedIdentities = StoredIdentities(in: records, logger: logger)
+        self.identities = identities
         persistence = Persistence(of: "the inventory", leader: leader)
         isDurable = records.isDurable
         self.reportedNeighbors = reportedNeighbors
-        queries.history.identities = { [weak self] in await self?.identities() ?? IdentityHistory() }
     }
 
     /// The last evaluation.
@@ -149,7 +146,7 @@ package actor FabricMonitor: PersistentService {
     private func reset() {
         guard clock != nil || persistence.term != nil else { return }
         endTerm()
-        ownIdentities.withLock { $0 = nil }
+        identities.publish(nil)
         mismatchStarts.withLock { $0 = [:] }
         clock = nil
         lastPoll = nil
@@ -162,14 +159,16 @@ package actor FabricMonitor: PersistentService {
         secondsSinceSurvey = .max / 2
     }
 
-    /// The report for a request, whose completeness is recorded.
-    /// - Parameter needsSurvey: whether the last survey is too old in any case.
-    package func current(needsSurvey: Bool = false) async -> FabricReport {
+    /// The report for a request.
+    /// - Parameters:
+    ///   - completeness: receives that of the report.
+    ///   - needsSurvey: whether the last survey is too old in any case.
+    package func current(reportingTo completeness: Completeness?, needsSurvey: Bool = false) async -> FabricReport {
         let clock = clock ?? .machine
         if persistence.isAwaitingLoad(on: clock) {
             await waitForInventory()
             guard persistence.isLoaded else {
-                Completeness.current?.note(answered: 0, of: max(1, share?.all ?? 1), warming: 0)
+                completeness?.note(answered: 0, of: max(1, share?.all ?? 1), warming: 0)
                 return report
             }
         }
@@ -189,9 +188,8 @@ package actor FabricMonitor: PersistentService {
             lastRequested = clock.elapsed()
         }
         if let share {
-            Completeness.current?.note(
-                answered: share.answered, of: share.all, warming: share.warming, wrongClocks: share.wrongClocks)
-            Completeness.current?.note(missingIngestNodes: missingIngestNodes)
+            completeness?.note(share)
+            completeness?.note(missingIngestNodes: missingIngestNodes)
         }
         return report
     }
@@ -218,9 +216,7 @@ package actor FabricMonitor: PersistentService {
         var found: (reading: FabricReading, shardCount: Int)?
         var failure: (any Error)?
         do {
-            found = try await Completeness.$current.withValue(completeness) {
-                try await gather(at: instant, evaluation)
-            }
+            found = try await gather(at: instant, evaluation, queries.reporting(to: completeness))
         } catch {
             failure = error
         }
@@ -274,11 +270,9 @@ package actor FabricMonitor: PersistentService {
 
     private func readDropReasons() async throws {
         var failures = CheckFailures()
-        let drops = ReportedDrops(history: queries.history, report: report)
         let completeness = Completeness()
-        let explained = await failures.attempt("access lists") {
-            try await Completeness.$current.withValue(completeness) { try await drops.explainedPorts() }
-        }
+        let drops = ReportedDrops(history: queries.reporting(to: completeness).history, report: report)
+        let explained = await failures.attempt("access lists") { try await drops.explainedPorts() }
         let isComplete = explained != nil && completeness.share?.isComplete != false
         let examined = isComplete ? drops.report.portsWithSustainedInputDiscards : nil
         let latest = await failures.attempt("recent drops") { try await drops.latestDrops() }
@@ -317,11 +311,6 @@ package actor FabricMonitor: PersistentService {
 
     // MARK: The inventory
 
-    private nonisolated func identities() async -> IdentityHistory {
-        if let own = ownIdentities.withLock({ $0 }) { return own }
-        return await storedIdentities.current(on: .machine)
-    }
-
     /// - Parameter pasts: the former addresses and ifIndexes in the dated facts, which outlast the inventory.
     func follow(recorded pasts: [IPAddress: String]) {
         recordedPasts = pasts.mapValues(SwitchPast.init(fact:))
@@ -329,8 +318,7 @@ package actor FabricMonitor: PersistentService {
     }
 
     private func publishIdentities() {
-        let identities = persistence.isLoaded ? report.liveness.inventory.identities(adding: recordedPasts) : nil
-        ownIdentities.withLock { $0 = identities }
+        identities.publish(persistence.isLoaded ? report.liveness.inventory.identities(adding: recordedPasts) : nil)
     }
 
     /// Forgets a switch and its links until it reports again.

@@ -175,8 +175,8 @@ package actor FactMonitor {
     // MARK: Loading
 
     /// - Returns: the hosts that have responded, with their pages.
-    private func adoptPages() async throws -> [(FactHost, stored: Set<UInt64>)] {
-        var hosts: [(FactHost, stored: Set<UInt64>)] = []
+    private func adoptPages() async throws -> [(FactStore, stored: Set<UInt64>)] {
+        var hosts: [(FactStore, stored: Set<UInt64>)] = []
         var found = FactLog()
         defer { if !found.isEmpty || loaded == nil && !hosts.isEmpty { merge(found) } }
         for host in queries.history.factHosts {
@@ -205,7 +205,7 @@ package actor FactMonitor {
         state.withLock { $0 = merged }
     }
 
-    private func importLAGChanges(of host: FactHost) async throws {
+    private func importLAGChanges(of host: FactStore) async throws {
         let page: LAGChangePage = try await host.lagChanges(after: term.lagCursors[host.name] ?? LAGChangeCursor())
         var changes: [IPAddress: [UInt32: [MembershipChange]]] = [:]
         for change in page.changes {
@@ -241,7 +241,7 @@ package actor FactMonitor {
         imports.withLock { $0 = sources.failure.map { .failed($0, ownTimes: sources.ownTimes) } ?? .complete }
     }
 
-    private func importFacts(of archives: [FactHost], outside ownTimes: Intervals) async throws {
+    private func importFacts(of archives: [FactStore], outside ownTimes: Intervals) async throws {
         var read: Set<UInt64> = []
         for archive in archives {
             var found = FactLog()

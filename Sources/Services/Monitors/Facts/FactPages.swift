@@ -46,7 +46,7 @@ struct FactPages: Sendable {
     mutating func adopt(_ page: FactPage) { pages[page.id] = page }
 
     /// - Parameter stored: the pages that the host has.
-    func send(to host: FactHost, stored: Set<UInt64>) async throws {
+    func send(to host: FactStore, stored: Set<UInt64>) async throws {
         for page in pages.values where !stored.contains(page.id) { try await host.change(adding: [page]) }
         let obsolete = replaced.filter(stored.contains)
         if !obsolete.isEmpty { try await host.change(removing: obsolete) }

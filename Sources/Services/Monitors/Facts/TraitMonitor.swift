@@ -9,8 +9,7 @@ package import FlowLanguage
 internal import History
 internal import Labels
 internal import PacketCounting
-internal import QueryDistribution
-internal import QueryScope
+package import QueryDistribution
 internal import ShardEngine
 package import Supervision
 
@@ -51,7 +50,6 @@ package actor TraitMonitor {
         self.labels = labels
     }
 
-    private var history: HistoryCoordinator { labels.queries.history }
     private var now: Int64 { min(max(0, labels.queries.now.nanoseconds), historyTimeMax - 1) }
 
     /// The start of the open window, which has the last 20 to 40 minutes, and those of the earlier ones, in order.
@@ -65,25 +63,29 @@ package actor TraitMonitor {
 
     /// Those that some definitions read; nil if they read none.
     /// - Throws: `HistoryError`.
-    package func traits(for definitions: [FlowDefinition], in interval: Range<Int64>) async throws -> TrafficTraits? {
+    package func traits(for definitions: [FlowDefinition], in interval: Range<Int64>, _ queries: QueryCoordinator)
+        async throws -> TrafficTraits?
+    {
         let inputs: DefinitionInputs = definitions.reduce([]) { $0.union($1.inputs) }
         guard !inputs.isDisjoint(with: [.switchEndpoints, .servicePorts]) else { return nil }
         if labels.facts.loaded == nil { await labels.loadFacts() }
         var traits = TrafficTraits()
         if inputs.contains(.switchEndpoints) {
-            traits.switchEndpoints = try await timelines(of: .switchEndpoint, in: interval) { IPAddress($0) }
+            traits.switchEndpoints = try await timelines(of: .switchEndpoint, in: interval, queries) { IPAddress($0) }
             traits.knowsSwitchEndpoints = true
         }
         if inputs.contains(.servicePorts) {
-            traits.servicePorts = try await timelines(of: .servicePort, in: interval) { UInt16($0) }
+            traits.servicePorts = try await timelines(of: .servicePort, in: interval, queries) { UInt16($0) }
         }
         return traits
     }
 
-    private func timelines<Item: Hashable>(of trait: Trait, in interval: Range<Int64>, item: (String) -> Item?)
+    private func timelines<Item: Hashable>(
+        of trait: Trait, in interval: Range<Int64>, _ queries: QueryCoordinator, item: (String) -> Item?
+    )
         async throws -> [Item: Dated<Bool>]
     {
-        if !isCurrent(trait) { try await run(Update(trait: trait, isStored: false)) }
+        if !isCurrent(trait) { try await run(Update(trait: trait, isStored: false), queries.shared) }
         var found: [Item: Dated<Bool>] = [:]
         for (text, timeline) in present[trait]?.timelines ?? [:] {
             let during: Dated<Bool> = timeline.clamped(to: interval)
@@ -97,7 +99,7 @@ package actor TraitMonitor {
         return known.dataTimes.contains(now) && known.expiry > .now
     }
 
-    private func examinePresent(_ trait: Trait) async throws {
+    private func examinePresent(_ trait: Trait, _ queries: QueryCoordinator) async throws {
         guard !isCurrent(trait) else { return }
         let (start, now) = (ContinuousClock.now, now)
         let loaded: FactMonitor.Loaded? = labels.facts.loaded
@@ -106,38 +108,43 @@ package actor TraitMonitor {
         // A bucket or a worker may have brought older samples since the first window was stored.
         if let first = known.examinedFrom {
             var earlier = TraitHistory(of: trait, in: FactLog(), at: now)
-            try await examine(trait, extending: &earlier, to: ends.filter { $0 < first } + [first])
+            try await examine(trait, extending: &earlier, to: ends.filter { $0 < first } + [first], queries)
             known.prepend(earlier)
         }
-        try await examine(trait, extending: &known, to: ends + [now + 1])
+        try await examine(trait, extending: &known, to: ends + [now + 1], queries)
         let pause: Duration = min((ContinuousClock.now - start) * Self.pauseFactor, Self.pauseMax)
         present[trait] = Present(
             timelines: known.timelines, factGeneration: loaded?.generation, dataTimes: now...now + pause.nanoseconds,
             expiry: start + pause)
     }
 
-    private func examine(_ trait: Trait, extending known: inout TraitHistory, to ends: [Int64]) async throws {
-        for window in try await windows(after: known, endingAt: ends) {
-            var search = TraitSearch(in: window, counting: counting)
+    private func examine(
+        _ trait: Trait, extending known: inout TraitHistory, to ends: [Int64], _ queries: QueryCoordinator
+    ) async throws {
+        for window in try await windows(after: known, endingAt: ends, queries) {
+            var search = TraitSearch(in: window, counting: counting, queries)
             _ = known.add(try await search.verdicts(about: trait), during: window)
         }
     }
 
     // MARK: Windows
 
-    private func run(_ update: Update) async throws {
+    private func run(_ update: Update, _ queries: QueryCoordinator) async throws {
         try await updates.run(update) {
-            // Gaps here are not those of the request that happened to start the update.
-            try await Completeness.$current.withValue(nil) {
-                try await update.isStored ? self.storeClosedWindows(update.trait) : self.examinePresent(update.trait)
+            if update.isStored {
+                try await self.storeClosedWindows(update.trait, queries)
+            } else {
+                try await self.examinePresent(update.trait, queries)
             }
         }
     }
 
     /// Those that have not been examined. The first of all begins with the history.
-    private func windows(after known: TraitHistory, endingAt ends: [Int64]) async throws -> [Range<Int64>] {
+    private func windows(after known: TraitHistory, endingAt ends: [Int64], _ queries: QueryCoordinator) async throws
+        -> [Range<Int64>]
+    {
         let start: Int64? =
-            known.examinedFrom == nil ? try await history.status().interval?.lowerBound : known.examinedUntil
+            known.examinedFrom == nil ? try await queries.history.status().interval?.lowerBound : known.examinedUntil
         guard let start = start.map({ max(0, $0) }) else { return [] }
         let later: [Int64] = ends.filter { $0 > start }
         return zip([start] + later, later).map { $0..<$1 }
@@ -148,7 +155,9 @@ package actor TraitMonitor {
     package nonisolated var job: Job {
         var job = Job("traffic-traits", every: Self.period, .leaderOnly) { _ in
             do {
-                for trait in await self.dueTraits() { try await self.run(Update(trait: trait, isStored: true)) }
+                for trait in await self.dueTraits() {
+                    try await self.run(Update(trait: trait, isStored: true), self.labels.queries)
+                }
             } catch is HistoryError {
                 // The history is disabled or busy. Queries report that.
             }
@@ -171,12 +180,12 @@ package actor TraitMonitor {
         return Trait.allCases.filter { storedUntil[$0] != end }
     }
 
-    private func storeClosedWindows(_ trait: Trait) async throws {
+    private func storeClosedWindows(_ trait: Trait, _ queries: QueryCoordinator) async throws {
         guard let recorder = labels.facts.loaded?.recorder, !recorder.isFull else { return }
         let ends: [Int64] = Self.boundaries(at: now)
         var known = TraitHistory(of: trait, in: recorder.log, at: now)
-        for window in try await windows(after: known, endingAt: ends) {
-            var search = TraitSearch(in: window, counting: counting)
+        for window in try await windows(after: known, endingAt: ends, queries) {
+            var search = TraitSearch(in: window, counting: counting, queries)
             let verdicts: [String: TraitVerdict] = try await search.verdicts(about: trait)
             if search.isIncomplete, incompleteRuns[trait, default: 0] < Self.incompleteRunsMax {
                 incompleteRuns[trait, default: 0] += 1

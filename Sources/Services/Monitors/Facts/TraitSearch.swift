@@ -14,6 +14,7 @@ internal import QueryScope
 
 struct TraitSearch {
     private let counting: CountingMonitor
+    private let queries: QueryCoordinator
     private let window: Range<Int64>
     /// Whether samples exist that could not be read.
     private(set) var isIncomplete = false
@@ -34,7 +35,8 @@ struct TraitSearch {
     private static let clientPortsMin = 5.0
     private static let rankedPortsMax = 1_024
 
-    init(in window: Range<Int64>, counting: CountingMonitor) {
+    init(in window: Range<Int64>, counting: CountingMonitor, _ queries: QueryCoordinator) {
+        self.queries = queries
         self.window = window
         self.counting = counting
     }
@@ -120,7 +122,7 @@ struct TraitSearch {
         var query = try await countedTunnels(by: grouping, where: Self.isTunnel.and(isUnrouted))
         query.usesCurrentPorts = true
         let byPort = Dictionary(grouping: try await rows(of: query), by: \.key.port)
-        let graph = await counting.fabric.current().survey(during: window).graph
+        let graph = await counting.fabric.current(reportingTo: nil).survey(during: window).graph
         let routedLinks = byPort.filter { port, tunnels in
             let isLink: Bool = graph.inventory.endpoint(port.agent, port.ifIndex).map(graph.kind) == .fabric
             return isLink && Set(tunnels.map(\.key.sender.mac)).count == 1
@@ -150,7 +152,7 @@ struct TraitSearch {
     {
         var query: GroupedQuery<Key> = probe(by: grouping, where: filter, Self.endpointsMax)
         query.mode = .dedup
-        query.schedule = try await counting.schedule(for: .network, in: window)
+        query.schedule = try await counting.schedule(for: .network, in: window, queries)
         return query
     }
 
@@ -166,7 +168,7 @@ struct TraitSearch {
     }
 
     private mutating func rows<Key>(of query: GroupedQuery<Key>) async throws -> [FlowRow<Key>] {
-        let result: HistoryFlows = try await counting.queries.history.flows(query)
+        let result: HistoryFlows = try await queries.history.flows(query)
         if result.gaps.contains(where: { $0.shardCount < $0.neededCount || $0.reason != nil }) { isIncomplete = true }
         return query.rows(in: result)
     }

@@ -113,12 +113,11 @@ package actor HostMonitor {
         if state.table.observations.count > Self.hugeNetwork, lag < Self.jobLagMax { return }
         if state.isLarge, let lastRequested, lastRequested.duration(to: .now) < Self.period { return }
         lastRequested = .now
-        // Detached, so that its gaps are not reported as those of the request. The job reports errors.
+        // Detached, so that it continues when the request has stopped waiting. The job reports errors.
         let task = Task.detached { [meter = CPUMeter.current] in
             await CPUMeter.$current.withValue(meter) {
-                _ = await self.fabric.current()
-                // The job shares this refresh, so it must not wait for other queries.
-                try? await QueryClass.$current.withValue(.job) { try await self.refresh() }
+                _ = await self.fabric.current(reportingTo: nil)
+                try? await self.refresh()
             }
         }
         await JobClock.machine.wait(for: task, atMost: Self.period)
@@ -130,7 +129,7 @@ package actor HostMonitor {
     /// searched for a host that is attached nowhere, and for the past.
     /// - Throws: `HistoryError`.
     package nonisolated func locate(
-        _ host: ObservationFilter, in interval: Range<Int64>, _ survey: FabricSurvey
+        _ host: ObservationFilter, in interval: Range<Int64>, _ survey: FabricSurvey, _ queries: QueryCoordinator
     ) async throws -> (attachments: [HostAttachment], recording: RecordedObservations) {
         let locator = survey.locator(of: host)
         let known = try await locator.locate(in: interval) { filter, interval in

@@ -59,7 +59,7 @@ extension LabelMonitor {
         guard let snapshot = await current() else { return }
         let hasRecordedPresent = snapshot.factGeneration != nil && snapshot.factGeneration == facts.loaded?.generation
         guard !hasRecordedPresent || facts.isLoading else { return }
-        // Detached, so that its gaps are not reported as those of the request.
+        // Detached, so that it continues when the request has stopped waiting.
         let task = Task.detached {
             try? await self.facts.synchronize()
             await self.applyRules()

@@ -12,7 +12,7 @@ package import Labels
 package import Logging
 package import QueryDistribution
 package import RecordStorage
-internal import ShardEngine
+package import ShardEngine
 package import Supervision
 internal import Synchronization
 
@@ -32,7 +32,7 @@ package actor LabelMonitor: PersistentService {
 
     package var persistence: Persistence
     package nonisolated let facts: FactMonitor
-    package nonisolated let queries: QueryCoordinator
+    nonisolated let queries: QueryCoordinator
     private let fabric: FabricMonitor
     private let hosts: HostMonitor
     private let polledNames: @Sendable () async -> PolledNames?
@@ -97,6 +97,9 @@ package actor LabelMonitor: PersistentService {
         persistence = Persistence(of: "the labels", leader: leader)
     }
 
+    package nonisolated var now: Instant { queries.now }
+    package nonisolated var rules: PersistentDictionary<String, LabelRule> { queries.definitions().labelRules }
+
     /// nil until this process leads and has loaded them.
     package nonisolated var latest: Snapshot? { published.withLock { $0 } }
 
@@ -127,7 +130,9 @@ package actor LabelMonitor: PersistentService {
     package func applyRules() async {
         let deadline = ContinuousClock.now + Self.applicationTimeMax
         // The rules may be about a switch that has only just begun to report.
-        if queries.now.nanoseconds > 0 { _ = await Task.detached { await self.fabric.current().time }.value }
+        if queries.now.nanoseconds > 0 {
+            _ = await Task.detached { await self.fabric.current(reportingTo: nil).time }.value
+        }
         repeat {
             guard (try? await refresh()) != nil else { return }
         } while !tracker.isCurrent && ContinuousClock.now < deadline

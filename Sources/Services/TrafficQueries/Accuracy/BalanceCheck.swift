@@ -12,6 +12,7 @@ struct BalanceCheck {
     struct Subject: Hashable {
         let agents: AgentSelector
         let window: Range<Int64>
+        let usesDatedLinks: Bool
     }
 
     private let history: HistoryCoordinator
@@ -33,14 +34,16 @@ struct BalanceCheck {
     init?(of agents: AgentSelector, until end: Int64, in graph: NetworkGraph, _ history: HistoryCoordinator) {
         guard agents.restriction.isOfAgentsOnly else { return nil }
         let devices = graph.inventory.devices
-        let needsNode = [.topology, .edge, .core].contains(agents.base)
+        let needsNode = agents.dependsOnLinks
         let selected = devices.indices.lazy.filter {
             !devices[$0].isHost && agents.mayInclude(devices[$0].agent) && (!needsNode || devices[$0].node != nil)
         }
         switches = Array(selected.prefix(Self.switchesMax + 1))
         let aligned = end / Self.windowAlignment * Self.windowAlignment
         guard (1...Self.switchesMax).contains(switches.count), aligned > 0 else { return nil }
-        subject = Subject(agents: agents, window: max(0, aligned - Self.windowLength)..<aligned)
+        subject = Subject(
+            agents: agents, window: max(0, aligned - Self.windowLength)..<aligned,
+            usesDatedLinks: agents.dependsOnLinks && history.context.facts != nil)
         self.graph = graph
         self.history = history
     }

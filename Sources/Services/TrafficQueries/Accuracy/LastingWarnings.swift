@@ -13,7 +13,7 @@ internal import PacketCounting
 internal import QueryDistribution
 internal import QueryScope
 
-extension TrafficService {
+extension TrafficReader {
     /// Several polls, and short enough for a finding to end soon after its cause. Unit: nanoseconds.
     private static let lastingLength: Int64 = 120_000_000_000
     private static let listedAgentsMax = 1_000
@@ -25,11 +25,11 @@ extension TrafficService {
         query.mode = .dedup
         query.isProbe = true
         // Without the history there are no totals to warn about.
-        let total = try? await Completeness.$current.withValue(nil) { try await flows(query) }
+        let total = try? await ignoringGaps.flows(query)
         var caveats = total?.caveats ?? samplingCaveats(at: .all)
         caveats += await missingOutputs(at: .all) + partialTopology() + staleRoutes()
         let lossy = total?.result.coverage.notableShares.keys.ordered() ?? []
-        let mismatched = await fabric?.report.mismatchStarts.keys.ordered() ?? []
+        let mismatched = await fabric.report.mismatchStarts.keys.ordered()
         let warnings = caveats.compactMap { Self.json($0, lossy: lossy, mismatched: mismatched) }
         return warnings.isEmpty ? nil : .array(warnings)
     }

@@ -24,14 +24,14 @@ package struct TrafficComparison {
     package private(set) var dimensions: [(dimension: TrafficDimension, rates: RateComparison)] = []
     /// The caveats that apply to both sides.
     private var queryCaveats: [Caveat]
-    private let traffic: TrafficService
+    private let traffic: TrafficReader
 
     /// Number of flows that are read for each dimension and interval.
     private static let depth = 2_000
     /// Gaps of up to one part in so many of an interval are negligible.
     private static let negligibleGapParts = 200
 
-    package init(_ query: HistoryFlowsQuery, baseline: Range<Int64>, groupsByHost: Bool, _ traffic: TrafficService)
+    package init(_ query: HistoryFlowsQuery, baseline: Range<Int64>, groupsByHost: Bool, _ traffic: TrafficReader)
         async throws
     {
         // The lists of a selected host must not be those of its guests, or they would lack its own tunnels.

@@ -38,7 +38,7 @@ package struct PrefixTraffic {
     ///   - flow: the name of a flow definition, which is made if necessary.
     package init(
         of neighbor: String, announced: (AddressPrefix) -> AddressPrefix?, isIPv6: Bool, bySource: Bool, count: Int,
-        _ service: TrafficService,
+        _ reader: TrafficReader,
         _ flow: @Sendable (FlowDefinition) async throws -> String
     ) async throws {
         func measure(
@@ -49,7 +49,7 @@ package struct PrefixTraffic {
                 let query = ActiveFlowsQuery(
                     agents: agents, flow: flow, maxFlows: ActiveFlowsQuery.maxFlowsMax,
                     mode: traffic.isEdge ? .edge : .sum)
-                guard let answer = try await service.queries.activeFlows(query, at: instant) else { continue }
+                guard let answer = try await reader.queries.activeFlows(query, at: instant) else { continue }
                 for flow in answer.flows {
                     if let prefix = AddressPrefix(answer.keyText(flow)), prefix.address.isIPv6 == isIPv6 {
                         add(prefix, flow.tally, factor)
@@ -59,10 +59,10 @@ package struct PrefixTraffic {
         }
         var found: [AddressPrefix?: Throughput] = [:]
         var all = Throughput()
-        for traffic in service.definitions().traffic(of: neighbor, isIPv6: isIPv6, bySource: bySource) {
+        for traffic in reader.definitions().traffic(of: neighbor, isIPv6: isIPv6, bySource: bySource) {
             let byPrefix = try await flow(traffic.flow)
             let total = try await flow(traffic.total)
-            let instant = service.queries.now
+            let instant = reader.queries.now
             var own = Throughput()
             var prefixes: [AddressPrefix: Throughput] = [:]
             // The total first: samples that arrive between the two queries then do not count as uncovered.
@@ -76,7 +76,7 @@ package struct PrefixTraffic {
             // The history may be disabled, busy or downsampled, and then has no more to offer.
             if count > PrefixTraffic.liveCountMax, missing > 1e-9 * own.value,
                 let recorded = try? await PrefixTraffic.recorded(
-                    traffic, total: own, isIPv6: isIPv6, end: bySource ? .source : .destination, service, at: instant),
+                    traffic, total: own, isIPv6: isIPv6, end: bySource ? .source : .destination, reader, at: instant),
                 recorded.count > prefixes.count
             {
                 prefixes = recorded
@@ -96,7 +96,7 @@ package struct PrefixTraffic {
     /// Divides the live total among the prefixes by their shares in the history. Twice the smoothing time has the same
     /// mean age as the moving average.
     private static func recorded(
-        _ traffic: DefinitionSet.Traffic, total: Throughput, isIPv6: Bool, end: PacketEnd, _ service: TrafficService,
+        _ traffic: DefinitionSet.Traffic, total: Throughput, isIPv6: Bool, end: PacketEnd, _ reader: TrafficReader,
         at instant: Instant
     ) async throws -> [AddressPrefix: Throughput] {
         let now = instant.nanoseconds + 1
@@ -115,7 +115,7 @@ package struct PrefixTraffic {
                 query.mode = traffic.isEdge ? .edge : .sum
                 query.countMax = countMax
                 query.count = countMax
-                let result = try await service.history.flows(query)
+                let result = try await reader.withCurrentFacts.history.flows(query)
                 sum += factor * result.flows.reduce(result.other?.total ?? 0) { $0 + $1.total }
                 for (prefix, flow) in query.rows(in: result) { totals[prefix, default: 0] += factor * flow.total }
             }

@@ -5,17 +5,17 @@ internal import Bytes
 internal import History
 internal import QueryScope
 
-extension TrafficService {
+extension TrafficReader {
     /// The selected switches that were silent at any time of a query, in order.
     func silentSwitches(in query: HistoryFlowsQuery) -> [IPAddress] {
-        let silences = silences().filter { $0.value.contains { $0.overlaps(query.interval) } }
+        let silences = history.outages.ofAgents.filter { $0.value.contains { $0.overlaps(query.interval) } }
         let silent = silences.keys.ordered()
         return silent.filter(query.agents.mayInclude)
     }
 
     /// The times at which all of these agents were silent.
     func silence(of agents: AgentSelector) -> Intervals {
-        let silences = silences()
+        let silences = history.outages.ofAgents
         guard case .listed(let addresses, _) = agents.base, !silences.isEmpty else {
             return Intervals()
         }

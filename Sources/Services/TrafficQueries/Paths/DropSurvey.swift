@@ -13,7 +13,7 @@ package struct DropSurvey {
     package let lacksPorts: Bool, lacksFlows: Bool
 }
 
-extension TrafficService {
+extension TrafficReader {
     /// - Parameter endsNow: whether the latest polls can stand in for a history without counters.
     package func drops(in traffic: inout RecordedTraffic, filter: SampleFilter?, agents: AgentSelector, endsNow: Bool)
         async throws -> DropSurvey

@@ -9,7 +9,7 @@ internal import Monitors
 internal import QueryScope
 
 struct FindingDetails {
-    let service: TrafficService
+    let reader: TrafficReader
     let survey: FabricSurvey
     let interval: Range<Int64>
     /// Selects the traffic whose drops the verdict has.
@@ -43,7 +43,7 @@ struct FindingDetails {
     /// The VLANs in which either end has received the traffic; none for a link, all of whose traffic counts.
     private func vlans(onLinkOf finding: FabricProblem) async throws -> Set<Int> {
         guard let filter else { return [] }
-        let traffic = RecordedTraffic(service, interval)
+        let traffic = RecordedTraffic(reader, interval)
         var vlans: Set<Int> = []
         for end in [finding.location, finding.peer] {
             guard let agent = end?.agent, let ifIndex = end?.ifIndex else { continue }
@@ -83,7 +83,7 @@ struct FindingDetails {
         var isBusy: Bool = true
         if finding.kind.isOfCounter, !finding.isBurst, !worst.isEmpty {
             let (period, step) = steps(covering: worst)
-            let timeline = try await CounterTimelines(of: [port], during: period, step: step, in: service.history)[port]
+            let timeline = try await CounterTimelines(of: [port], during: period, step: step, in: reader.history)[port]
             let exact: [Range<Int64>] = timeline.periods(of: finding.kind, pollingInterval: pollingInterval)
             if let polls = Intervals(union: exact).clamped(to: interval).bounds {
                 finding.narrow(to: polls)
@@ -94,7 +94,7 @@ struct FindingDetails {
         }
         guard finding.congestedPort != nil, !worst.isEmpty else { return }
         if finding.kind == .discards {
-            var traffic = RecordedTraffic(service, worst)
+            var traffic = RecordedTraffic(reader, worst)
             let agents: AgentSelector = .listed(addresses: [port.agent], names: [])
             finding.explain(by: try await traffic.drops(filter: nil, agents: agents))
         }
@@ -113,7 +113,7 @@ struct FindingDetails {
         -> [FlowRate]?
     {
         guard !period.isEmpty else { return nil }
-        var traffic = RecordedTraffic(service, period)
+        var traffic = RecordedTraffic(reader, period)
         return try await traffic.largeFlows(
             at: port.agent, survey.ifIndexesInSamples(of: port), isOutput: port.isOutput, byPackets: byPackets,
             count: Self.flowsMax)
@@ -121,7 +121,7 @@ struct FindingDetails {
 
     private func burst(at port: PathVerdict.Port, during polls: Range<Int64>) async throws -> PortBurst? {
         guard let output = port.output else { return nil }
-        return try await RecordedBursts(history: service.history, interval: polls).read(at: [output], survey)?[output]
+        return try await RecordedBursts(history: reader.history, interval: polls).read(at: [output], survey)?[output]
     }
 
     /// Entire steps at multiples of their length, so that a finding has the same time and flows in each interval.
@@ -167,7 +167,7 @@ struct FindingDetails {
             all = all.and(SampleKey.port(isOutput: port.isOutput).orUnnamed.isIn(ports))
         }
         let (aligned, step) = steps(covering: whole)
-        let traffic = RecordedTraffic(service, aligned)
+        let traffic = RecordedTraffic(reader, aligned)
         func time(_ index: Int) -> Int64 { aligned.lowerBound + Int64(index) * step }
         for areNotifications in [true, false] {
             func rates(_ filter: SampleFilter) async throws -> [Double] {

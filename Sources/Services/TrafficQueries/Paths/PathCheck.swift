@@ -58,10 +58,10 @@ package struct PathCheck {
     package init(_ ports: PortCheck, _ directory: HostMonitor) async {
         self.ports = ports
         self.directory = directory
-        traffic = RecordedTraffic(ports.service, ports.interval)
+        traffic = RecordedTraffic(ports.reader, ports.interval)
     }
 
-    private var service: TrafficService { ports.service }
+    private var reader: TrafficReader { ports.reader }
     var survey: FabricSurvey { ports.survey }
     private var interval: Range<Int64> { traffic.interval }
 
@@ -99,7 +99,7 @@ package struct PathCheck {
     private func located(_ end: PathEnd) async throws -> PathEnd {
         var end = end
         var traffic = RecordedTraffic(
-            service, max(0, interval.lowerBound - 300_000_000_000)..<interval.upperBound)
+            reader, max(0, interval.lowerBound - 300_000_000_000)..<interval.upperBound)
         let addresses = end.addresses.compactMap { IPAddress($0) }
         let sampled = await directory.read { table in
             addresses.filter { table[$0]?.sampledAddresses.contains($0) == true }

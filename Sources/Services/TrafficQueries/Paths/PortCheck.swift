@@ -13,7 +13,7 @@ package struct PortCheck {
     package var problems: [FabricProblem] { report.problems.filter { $0.start < interval.upperBound } }
     /// The incidents of `incidentInterval`.
     package var known: (incidents: [Incident], isComplete: Bool) = ([], false)
-    let service: TrafficService
+    let reader: TrafficReader
     private let report: FabricReport
     let survey: FabricSurvey
     let interval: Range<Int64>
@@ -23,8 +23,8 @@ package struct PortCheck {
     /// A port without a poll in this time before the interval counts as never polled.
     private static let pollSearchTime: Int64 = 86_400 * second
 
-    package init(_ service: TrafficService, _ report: FabricReport, _ survey: FabricSurvey, in interval: Range<Int64>) {
-        self.service = service
+    package init(_ reader: TrafficReader, _ report: FabricReport, _ survey: FabricSurvey, in interval: Range<Int64>) {
+        self.reader = reader
         self.report = report
         self.survey = survey
         self.interval = interval
@@ -43,8 +43,8 @@ package struct PortCheck {
 
     /// - Parameter filter: selects the traffic whose drops the verdict has.
     func run(on verdict: inout PathVerdict, filter: SampleFilter?) async throws {
-        let timelines = try await CounterTimelines(of: verdict.ports, during: interval, in: service.history)
-        try await RecordedCounters(history: service.history, interval: interval).check(&verdict, timelines, survey)
+        let timelines = try await CounterTimelines(of: verdict.ports, during: interval, in: reader.history)
+        try await RecordedCounters(history: reader.history, interval: interval).check(&verdict, timelines, survey)
         let polled = try await portsWithPolls(among: verdict.ports, timelines)
         let missing = MissingPolls(at: polled, during: interval, timelines, report)
         verdict.add(timesWithoutCounters: missing.durations, during: interval)
@@ -53,7 +53,7 @@ package struct PortCheck {
         }
         try await addBursts(to: &verdict)
         try await addFaults(to: &verdict, missing)
-        try await FindingDetails(service: service, survey: survey, interval: interval, filter: filter).add(to: &verdict)
+        try await FindingDetails(reader: reader, survey: survey, interval: interval, filter: filter).add(to: &verdict)
         verdict.conclude()
     }
 
@@ -66,7 +66,7 @@ package struct PortCheck {
                 && !survey.hasCounters(at: SwitchPort($0.agent, $0.ifIndex))
         }
         let longer = max(0, interval.lowerBound - Self.pollSearchTime)..<interval.upperBound
-        let earlier = try await CounterTimelines(of: unpolled, during: longer, in: service.history)
+        let earlier = try await CounterTimelines(of: unpolled, during: longer, in: reader.history)
         let neverPolled = Set(unpolled.filter { earlier.coverage(of: $0).times.isEmpty })
         return ports.filter { !neverPolled.contains($0) }
     }
@@ -80,7 +80,7 @@ package struct PortCheck {
         verdict.add(collectorOutages: Intervals(union: incidents.compactMap(\.outage)).ranges, during: interval)
         let links = verdict.comparableLinks(despite: all, during: interval)
         let measured = try await RecordedLoss.measure(
-            links, during: interval, in: service.history, now: survey.graph.time)
+            links, during: interval, in: reader.history, now: survey.graph.time)
         verdict.add(measured: measured, during: interval)
         if let large = incidents.first(where: { $0.lacksSymptoms && $0.start < interval.upperBound }) {
             verdict.unchecked.append("Not all locations of the incident \(large.id) were retained")
@@ -93,7 +93,7 @@ package struct PortCheck {
 
     private func addBursts(to verdict: inout PathVerdict) async throws {
         let outputs = verdict.ports.compactMap(\.output)
-        let recorded = RecordedBursts(history: service.history, covering: interval, portCount: outputs.count)
+        let recorded = RecordedBursts(history: reader.history, covering: interval, portCount: outputs.count)
         let bursts = try await recorded.contention(at: outputs, survey)
         for port in verdict.ports { verdict.add(port.output.flatMap { bursts[$0] } ?? [], at: port) }
         if outputs.count > RecordedBursts.portsMax {

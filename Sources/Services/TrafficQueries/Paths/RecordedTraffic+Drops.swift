@@ -154,7 +154,7 @@ extension Drop {
     }
 }
 
-extension TrafficService {
+extension TrafficReader {
     /// The ports with the most input discards, and those with the most output discards.
     package func latestDiscardRates(of agents: AgentSelector, count: Int) async throws -> [DiscardRates] {
         var found: [DiscardRates] = []

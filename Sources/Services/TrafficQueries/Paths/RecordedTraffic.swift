@@ -16,7 +16,7 @@ package import QueryScope
 internal import SFlow
 
 package struct RecordedTraffic {
-    private let service: TrafficService
+    private let reader: TrafficReader
     let interval: Range<Int64>
     package private(set) var isDisabled = false
     var isTruncated = false
@@ -39,12 +39,12 @@ package struct RecordedTraffic {
 
     private static let tunnelsPerPortMax = 8, largeFlowRows = 40
 
-    package init(_ traffic: TrafficService, _ interval: Range<Int64>) {
-        service = traffic
+    package init(_ reader: TrafficReader, _ interval: Range<Int64>) {
+        self.reader = reader
         self.interval = interval
     }
 
-    var history: HistoryCoordinator { service.history }
+    var history: HistoryCoordinator { reader.history }
 
     package var seconds: Double { recorded?.seconds ?? 0 }
     var isComplete: Bool { recorded?.hasGaps == false && !isTruncated }
@@ -60,7 +60,7 @@ package struct RecordedTraffic {
     package var caveats: [Caveat] {
         guard !samplingAgents.isEmpty else { return recordingCaveats }
         let agents = AgentSelector.listed(addresses: samplingAgents, names: [])
-        return recordingCaveats + service.samplingCaveats(at: agents, before: interval.upperBound)
+        return recordingCaveats + reader.samplingCaveats(at: agents, before: interval.upperBound)
     }
 
     /// nil if the history was not needed.
@@ -187,7 +187,7 @@ package struct RecordedTraffic {
         }
         let worst = drops.filter { ports.contains(SwitchPort($0.agent, $0.input)) }
         var path = FlowPath(Array(largest), drops: worst, survey)
-        if path.dependsOnRoles { path.order(by: await service.portSides(at: Set(largest.map(\.agent)))) }
+        if path.dependsOnRoles { path.order(by: await reader.portSides(at: Set(largest.map(\.agent)))) }
         path.recordedSeconds = seconds
         path.isTruncated = isCut || largest.count < samples.count || worst.count < drops.count
         if path.isTruncated { isTruncated = true }
@@ -299,7 +299,7 @@ package struct RecordedTraffic {
         of host: ObservationFilter, in directory: HostMonitor, _ survey: FabricSurvey
     ) async throws -> [HostAttachment] {
         do {
-            let (attachments, recording) = try await directory.locate(host, in: interval, survey)
+            let (attachments, recording) = try await directory.locate(host, in: interval, survey, reader.queries)
             isTruncated = recording.isTruncated
             recorded = (recording.seconds, !recording.gaps.isEmpty, recording.oneIn)
             return attachments

@@ -7,6 +7,7 @@ internal import Clocks
 internal import Definitions
 package import EventLogs
 internal import FlowLanguage
+internal import History
 package import Queries
 internal import QueryDistribution
 internal import QueryScope
@@ -44,7 +45,6 @@ package actor FabricThresholds {
         var belowSince: Int64?
     }
 
-    private let queries: QueryCoordinator
     private let events: EventLog
     private let leader: LeaderStatus
     private let logEvents: @Sendable ([ThresholdEvent]) async -> Void
@@ -74,7 +74,6 @@ package actor FabricThresholds {
         logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void
     ) {
         self.traffic = traffic
-        queries = traffic.queries
         self.events = events
         self.leader = leader
         self.records = records
@@ -85,7 +84,7 @@ package actor FabricThresholds {
         var job = Job("fabric-thresholds", every: .milliseconds(200), .followsData) {
             await self.evaluate(at: Instant(nanoseconds: $0.dataTime()))
         }
-        job.isIdle = { [self] in idleVersion.withLock { $0 } == queries.definitions().version }
+        job.isIdle = { [self] in idleVersion.withLock { $0 } == traffic.definitions().version }
         return job
     }
 
@@ -125,12 +124,12 @@ package actor FabricThresholds {
 
     /// The thresholds with `aggMode` that may be exceeded where they are not triggered.
     package var unknown: [String] {
-        let aggregates = queries.definitions().thresholds.filter { $0.value.aggregation != nil }.map(\.key)
+        let aggregates = traffic.definitions().thresholds.filter { $0.value.aggregation != nil }.map(\.key)
         return aggregates.filter { name in watches[name]?.mayLackStates ?? true }
     }
 
     private func evaluateAggregates(on clock: JobClock) async throws {
-        follow(queries.definitions(), at: clock.dataTime())
+        follow(traffic.definitions(), at: clock.dataTime())
 
         var failure: JobError?
         let aggregates = watches.filter { $0.value.threshold.aggregation != nil }
@@ -139,9 +138,8 @@ package actor FabricThresholds {
             let completeness = Completeness()
             var reading: ThresholdReading?
             do {
-                reading = try await Completeness.$current.withValue(completeness) {
-                    try await traffic.aggregates(of: watch.threshold, at: instant)
-                }
+                reading = try await traffic.reader(as: .job, completeness: completeness).aggregates(
+                    of: watch.threshold, at: instant)
             } catch {
                 let cause = (error as? QueryError)?.message ?? "\(error)"
                 failure = JobError("cannot evaluate the threshold \(name): \(cause)")
@@ -158,7 +156,7 @@ package actor FabricThresholds {
     }
 
     private func evaluate(at instant: Instant) async {
-        let set = queries.definitions()
+        let set = traffic.definitions()
         follow(set, at: instant.nanoseconds)
         idleVersion.withLock { [isIdle = watches.isEmpty] in $0 = isIdle ? set.version : nil }
         guard !watches.isEmpty else { return }
@@ -169,9 +167,8 @@ package actor FabricThresholds {
                 maxFlows: watching.contains { $0.value.byFlow } ? ActiveFlowsQuery.maxFlowsMax : 1,
                 minValue: watching.map(\.value.value).min() ?? 0)
             let completeness = Completeness()
-            let found = try? await Completeness.$current.withValue(completeness) {
-                try await queries.activeFlows(query, at: instant)
-            }
+            let reader: TrafficReader = traffic.reader(as: .job, completeness: completeness)
+            let found = try? await reader.queries.activeFlows(query, at: instant)
             guard let found = found.map(ThresholdReading.init) else { continue }
             for (name, threshold) in watching where watches[name]?.threshold == threshold {
                 update(name, found, isComplete: completeness.hasAllState, at: instant.nanoseconds)
@@ -184,7 +181,7 @@ package actor FabricThresholds {
     package func triggered(_ query: TriggeredQuery, onlyExceeded: Bool = false) -> [TriggeredSource] {
         guard query.agents.mayInclude(Place.fabric.agent) else { return [] }
         guard query.agents != .core else { return [] }
-        let set = queries.definitions()
+        let set = traffic.definitions()
         return watches.filter { query.thresholds.isEmpty || query.thresholds.contains($0.key) }
             .filter { set.thresholds[$0.key] == $0.value.threshold }
             .flatMap { name, watch in

@@ -11,15 +11,13 @@ internal import Wire
 
 struct HistoryResponder {
     let stream: MessageStream
-    let host: any HistoryHost
+    let host: any HistoryNode
 
     func answer() async throws {
         guard let message: AnyHistoryRequest = try await stream.receive() else { return }
         try await withThrowingTaskGroup(of: Void.self) { [stream, host] group in
             group.addTask {
-                try await QueryClass.$current.withValue(message.isForJob ? .job : .request) {
-                    try await HistoryResponder.respond(to: message.request, from: host, on: stream)
-                }
+                try await HistoryResponder.respond(to: message.request, as: message.queryClass, from: host, on: stream)
             }
             group.addTask { _ = try await stream.receive() }
             defer { group.cancelAll() }
@@ -28,23 +26,29 @@ struct HistoryResponder {
     }
 
     private static func respond<Request: HistoryRequest>(
-        to request: Request, from host: any HistoryHost, on stream: MessageStream
+        to request: Request, as queryClass: QueryClass, from host: any HistoryNode, on stream: MessageStream
     )
         async throws
     {
         // A large response also takes long to encode.
-        let message = try await stream.reportingProgress { try await reply(to: request, from: host).encoded(.tagged) }
+        let message = try await stream.reportingProgress {
+            try await reply(to: request, as: queryClass, from: host).encoded(.tagged)
+        }
         try await stream.send(ByteBuffer(bytes: message))
         // Cancelling the other task resets the stream, so wait until the coordinator has the response and closes it.
         try await Task.sleep(for: .seconds(60))
     }
 
-    private static func reply<Request: HistoryRequest>(to request: Request, from host: any HistoryHost) async throws
+    private static func reply<Request: HistoryRequest>(
+        to request: Request, as queryClass: QueryClass, from host: any HistoryNode
+    ) async throws
         -> Answer<HistoryReply<Request.Response>>
     {
         do {
             let meter = CPUMeter()
-            let response = try await CPUMeter.$current.withValue(meter) { try await host.respond(to: request) }
+            let response = try await CPUMeter.$current.withValue(meter) {
+                try await host.respond(to: request, as: queryClass)
+            }
             return .part(.response(response, scanNanoseconds: meter.scanNanoseconds.first))
         } catch let error as HistoryError {
             return .part(.failure(error))

@@ -12,20 +12,19 @@ internal import ControlAPI
 internal import Definitions
 internal import FabricAPI
 internal import FlowLanguage
+internal import History
 internal import HistoryAPI
 internal import HTTPRouter
 internal import LabelAPI
 internal import Membership
 internal import Monitors
 internal import Prometheus
-internal import QueryDistribution
 internal import RestAPI
 internal import ServerAPI
 internal import Settings
 internal import Supervision
 internal import TrafficQueries
 internal import Transport
-internal import Workloads
 internal import WorkloadService
 
 struct APIRoutes: Sendable {
@@ -37,7 +36,6 @@ struct APIRoutes: Sendable {
     private let resolver: AgentResolver
     private let flowResolver: FlowResolver
     private let fabricResolver: FabricResolver
-    private let traffic: TrafficService
     private let hostNames: HostNames
     private let prometheusHistory: PrometheusHistory?
     let statistics: ServerStatistics
@@ -50,7 +48,7 @@ struct APIRoutes: Sendable {
         http: @escaping @Sendable () -> HTTPServerCounters, scriptsAreHealthy: @escaping @Sendable () -> Bool
     ) throws {
         let node: ControlPlane.Node = control.node
-        let queries: QueryCoordinator = control.queries
+        let traffic: TrafficService = control.traffic
         self.settings = settings
         self.control = control
         self.audit = audit
@@ -58,46 +56,30 @@ struct APIRoutes: Sendable {
         indent = settings.httpJsonIndent
 
         var statistics = ServerStatistics(
-            queries: queries, events: node.events, version: Weir.version, started: control.supervisor.clock.now(),
+            traffic: traffic, events: node.events, version: Weir.version, started: control.supervisor.clock.now(),
             ingest: node.ingest)
         statistics.http = http
         statistics.forwardingReports = node.forwarding
         self.statistics = statistics
         securityWarnings = SecurityWarnings(
-            definitions: queries.definitions, ingest: node.ingest, cluster: node.cluster, outbound: node.outbound,
+            definitions: traffic.definitions, ingest: node.ingest, cluster: node.cluster, outbound: node.outbound,
             certificates: [publicTLS(settings), peerTLS(settings)].compactMap { $0 })
 
-        traffic = Self.trafficService(control, statistics)
-        labels = LabelResolver(control.labels)
-        resolver = AgentResolver(queries: queries, labels: labels)
-        flowResolver = FlowResolver(queries: queries, labels: labels, hosts: control.hosts) {
+        labels = LabelResolver(control.model.labels)
+        resolver = AgentResolver(traffic: traffic, labels: labels)
+        flowResolver = FlowResolver(traffic: traffic, labels: labels, hosts: control.model.hosts) {
             await node.definitions.addressDatabase.loaded
         }
         fabricResolver = FabricResolver(
-            queries: queries, labels: control.labels, alerts: control.alerts, traffic: traffic)
-        hostNames = HostNames(directory: control.hosts, dns: settings.dnsServers.isEmpty ? nil : reverseNames(settings))
+            labels: control.model.labels, alerts: control.alerts, traffic: traffic)
+        hostNames = HostNames(
+            directory: control.model.hosts, dns: settings.dnsServers.isEmpty ? nil : reverseNames(settings))
         prometheusHistory = try settings.historyPrometheus.map {
             try PrometheusHistory(url: $0, metricPrefix: settings.prometheusMetricPrefix)
         }
     }
 
-    private static func trafficService(_ control: ControlPlane, _ statistics: ServerStatistics) -> TrafficService {
-        let workloads: CurrentWorkloads = control.workloads.current
-        var traffic = TrafficService(control.queries)
-        traffic.fabric = control.fabricMonitor
-        traffic.counting = control.counting
-        traffic.labels = control.labels
-        traffic.traitMonitor = control.traits
-        traffic.speaker = control.node.speaker
-        traffic.hasWorkloads = { workloads.table.count > 0 }
-        traffic.hasSharedHost = { workloads.table.hasSharedHost(in: $0) }
-        traffic.accuracy = AccuracyCache()
-        traffic.hasForwardingLoop = { statistics.forwarding.contains { $0.looped > 0 } }
-        traffic.silences = { [alerts = control.alerts] in alerts.silences }
-        return traffic
-    }
-
-    private var queries: QueryCoordinator { control.queries }
+    private var traffic: TrafficService { control.traffic }
     private var definitions: DefinitionService { control.node.definitions }
     private var speaker: Speaker? { control.node.speaker }
 
@@ -105,19 +87,19 @@ struct APIRoutes: Sendable {
     var routes: [Route] {
         let groups: [[Route]] = [
             RestAPI.routes(
-                queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent),
+                resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent),
             serverRoutes, definitionRoutes, topologyRoutes, historyRoutes, workloadRoutes, labelRoutes, alertRoutes,
             protectionRoutes, prometheusRoutes,
         ]
         let mayNameFlows: [Route] = groups.joined().map { $0.providingTrafficFlows(of: control.protector) }
-        let snmp: Route = SNMPRoute.route(control.poller, queries: queries, resolver: resolver, indent: indent)
+        let snmp: Route = SNMPRoute.route(control.poller, traffic: traffic, resolver: resolver, indent: indent)
         return (mayNameFlows + fabricRoutes).map(\.reportingCompleteness) + [snmp]
     }
 
     /// It has a route, and wraps those that take a match expression.
     var matchTranslation: MatchTranslation {
         MatchTranslation(
-            queries: queries, flowResolver: flowResolver, hosts: hostNames, workloads: control.workloads.current,
+            traffic: traffic, flowResolver: flowResolver, hosts: hostNames, workloads: control.workloads.current,
             indent: indent)
     }
 
@@ -125,7 +107,7 @@ struct APIRoutes: Sendable {
     func setupRoute(_ diagnosis: SelfDiagnosis) -> Route {
         let node: ControlPlane.Node = control.node
         let setup = SetupRoute(
-            monitor: control.fabricMonitor, counting: control.counting, traffic: traffic, ingest: node.ingest,
+            monitor: control.model.fabric, traffic: traffic, ingest: node.ingest,
             cluster: node.cluster, indent: indent)
         return setup.route(
             isDemo: node.cluster == nil && settings.demo != .no,
@@ -145,13 +127,15 @@ struct APIRoutes: Sendable {
 
     private var definitionRoutes: [Route] {
         var configuration = DefinitionRoutes.Configuration(indent: indent)
-        configuration.catalogue = queries.catalogue
+        configuration.catalogue = traffic.catalogue
         configuration.speaker = speaker
-        configuration.labels = control.labels
-        configuration.fabric = control.fabricMonitor
+        configuration.labels = control.model.labels
+        configuration.fabric = control.model.fabric
         configuration.notifier = control.alerts.notifier
         configuration.forwarding = control.node.forwarding
-        configuration.seen = { [queries] in await queries.seenNames(forThresholds: $0) }
+        configuration.seen = { [traffic] in
+            await traffic.reader(as: .request, completeness: $1).queries.seenNames(forThresholds: $0)
+        }
         return DefinitionRoutes.routes(definitions, configuration) + ScriptedRoutes.routes(definitions, configuration)
             + TemporaryFlowRoutes.routes(control.consoleFlows, indent: indent)
             + [GeoRoute.route(definitions, indent: indent)]
@@ -159,76 +143,76 @@ struct APIRoutes: Sendable {
 
     private var topologyRoutes: [Route] {
         let topology = TopologyRoutes(
-            queries: queries, resolver: resolver, traffic: traffic, definitions: definitions, indent: indent)
-        let imports: [Route] = TopologyImportRoutes.routes(definitions, queries: queries, indent: indent)
+            resolver: resolver, traffic: traffic, definitions: definitions, indent: indent)
+        let imports: [Route] = TopologyImportRoutes.routes(definitions, traffic: traffic, indent: indent)
         return topology.routes + imports + [NetBoxRoute.route(control.netBox, indent: indent)]
     }
 
     private var historyRoutes: [Route] {
         let flowQueries = HistoryFlowResolver(
-            queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic)
+            resolver: resolver, flowResolver: flowResolver, traffic: traffic)
         let flows = HistoryFlowRoutes(
-            flowQueries: flowQueries, queries: queries, labels: labels, traffic: traffic, hosts: control.hosts,
+            flowQueries: flowQueries, labels: labels, traffic: traffic, hosts: control.model.hosts,
             indent: indent)
         let comparison = ComparisonRoute(
-            flowQueries: flowQueries, queries: queries, labels: labels, traffic: traffic,
-            monitor: control.fabricMonitor,
-            hosts: control.hosts, indent: indent)
+            flowQueries: flowQueries, labels: labels, traffic: traffic,
+            monitor: control.model.fabric,
+            hosts: control.model.hosts, indent: indent)
         let samples = SampleRoutes(flowQueries: flowQueries, labels: labels, traffic: traffic)
         let metrics = HistoryMetricRoutes(
-            queries: queries, resolver: resolver, traffic: traffic, prometheusHistory: prometheusHistory, indent: indent
+            resolver: resolver, traffic: traffic, prometheusHistory: prometheusHistory, indent: indent
         )
-        let usage = UsageRoutes(queries: queries, resolver: resolver, traffic: traffic, indent: indent)
-        let status = HistoryRoutes(queries: queries, resolver: resolver, indent: indent)
+        let usage = UsageRoutes(resolver: resolver, traffic: traffic, indent: indent)
+        let status = HistoryRoutes(traffic: traffic, resolver: resolver, indent: indent)
         return status.routes + flows.routes + [comparison.route] + samples.routes + metrics.routes + usage.routes
     }
 
     private var workloadRoutes: [Route] {
         let workloads = WorkloadRoutes(
-            control.workloads, hosts: control.workloadHosts, pods: control.pods, queries: queries, indent: indent)
-        let jobs = JobRoutes(monitor: control.gpuJobs, queries: queries, labels: labels, indent: indent)
+            control.workloads, hosts: control.workloadHosts, pods: control.pods, traffic: traffic, indent: indent)
+        let jobs = JobRoutes(monitor: control.gpuJobs, traffic: traffic, labels: labels, indent: indent)
         return workloads.routes + jobs.routes
     }
 
     private var labelRoutes: [Route] {
-        let versions = RuleVersionRoutes(service: definitions, monitor: control.labels, indent: indent)
+        let versions = RuleVersionRoutes(service: definitions, monitor: control.model.labels, indent: indent)
         return LabelRoutes(resolver: resolver, indent: indent).routes + versions.routes
     }
 
     private var alertRoutes: [Route] {
         let events = EventRoutes(
-            queries: queries, resolver: resolver, log: control.node.events, fabricThresholds: control.fabricThresholds,
+            traffic: traffic, resolver: resolver, log: control.node.events, fabricThresholds: control.fabricThresholds,
             indent: indent)
         let alerts = AlertRoutes(
-            service: control.alerts, definitions: queries.definitions, labels: labels, indent: indent)
+            service: control.alerts, definitions: traffic.definitions, labels: labels, indent: indent)
         let incidents = IncidentRoutes(
-            service: control.alerts, queries: queries, labels: labels, changes: { [audit] in audit.changes(in: $0) },
+            service: control.alerts, traffic: traffic, labels: labels, changes: { [audit] in audit.changes(in: $0) },
             indent: indent)
         return events.routes + alerts.routes + incidents.routes
     }
 
     private var protectionRoutes: [Route] {
         let prefixes = PrefixRoutes(
-            speaker: speaker, definitions: queries.definitions, trafficService: traffic,
+            speaker: speaker, definitions: traffic.definitions, trafficService: traffic,
             flow: { [scraped = control.scrapedFlows] in try await scraped.nameOrProblem(of: $0) }, indent: indent)
-        let trial: Route = ProtectionTrialRoute.route(queries, indent: indent)
+        let trial: Route = ProtectionTrialRoute.route(traffic, indent: indent)
         return ProtectionRoutes.routes(control.protector, definitions, indent: indent) + [trial] + prefixes.routes
     }
 
     private var prometheusRoutes: [Route] {
         let prefix: String = settings.prometheusMetricPrefix
         let configuration = PrometheusRoutes.Configuration(prefix: prefix, showsTypes: settings.prometheusType)
-        let metrics = PrometheusRoutes(queries: queries, resolver: resolver, configuration: configuration)
+        let metrics = PrometheusRoutes(traffic: traffic, resolver: resolver, configuration: configuration)
         let exports = ExportRoutes(
-            queries: queries, resolver: resolver, traffic: traffic, scraped: control.scrapedFlows,
+            resolver: resolver, traffic: traffic, scraped: control.scrapedFlows,
             configuration: configuration)
         var analyzer = AnalyzerRoutes(statistics, prefix: prefix)
         analyzer.alerts = control.alerts
         analyzer.definitions = definitions
         analyzer.awaitsPromotion = { [outbound = control.node.outbound] in outbound.awaitsPromotion }
         let others: [Route] = [
-            ScrapeTargets.route(queries, indent: indent), LabelInfoRoute.route(resolver, prefix: prefix),
-            JobMetricsRoute.route(control.gpuJobs), BGPRoute.route(speaker),
+            ScrapeTargets.route(traffic, indent: indent), LabelInfoRoute.route(resolver, prefix: prefix),
+            JobMetricsRoute.route(control.gpuJobs, traffic), BGPRoute.route(speaker),
             ProtectionRoute.route(control.protector, speaker),
             ProtectionRoute.applicationRoute(control.protector, speaker, prefix: prefix),
         ]
@@ -236,17 +220,17 @@ struct APIRoutes: Sendable {
     }
 
     private var fabricRoutes: [Route] {
-        let monitor: FabricMonitor = control.fabricMonitor
+        let monitor: FabricMonitor = control.model.fabric
         let health = FabricRoutes(
-            monitor: monitor, fabric: fabricResolver, queries: queries, labels: labels, alerts: control.alerts,
+            monitor: monitor, fabric: fabricResolver, traffic: traffic, labels: labels, alerts: control.alerts,
             indent: indent)
         let discovery = DiscoveryRoutes(
-            monitor: monitor, counting: control.counting, definitions: definitions, indent: indent)
+            monitor: monitor, traffic: traffic, definitions: definitions, indent: indent)
         let flows = FabricTrafficRoutes(
-            monitor: monitor, fabric: fabricResolver, queries: queries, resolver: resolver, flowResolver: flowResolver,
-            trafficService: traffic, hosts: control.hosts, indent: indent)
+            monitor: monitor, fabric: fabricResolver, resolver: resolver, flowResolver: flowResolver,
+            trafficService: traffic, hosts: control.model.hosts, indent: indent)
         let hosts = HostRoutes(
-            monitor: monitor, fabric: fabricResolver, queries: queries, flowResolver: flowResolver,
+            monitor: monitor, fabric: fabricResolver, flowResolver: flowResolver,
             trafficService: traffic, hosts: hostNames, labels: labels, indent: indent)
         let metrics: Route = FabricMetricsRoute.route(monitor, control.alerts)
         return health.routes + discovery.routes + flows.routes + hosts.routes + [metrics]

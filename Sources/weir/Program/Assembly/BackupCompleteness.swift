@@ -6,6 +6,7 @@ internal import Membership
 internal import QueryDistribution
 internal import QueryScope
 internal import Timestamps
+internal import TrafficQueries
 
 struct BackupCompleteness {
     /// For users; nil if the histories have no usage.
@@ -19,7 +20,7 @@ struct BackupCompleteness {
     private static let protectedUsage: Int64 = 396 * 86_400_000_000_000
 
     init(of histories: [HistoryBackup], in control: ControlPlane) async throws {
-        let history: HistoryCoordinator = control.queries.history
+        let history: HistoryCoordinator = control.traffic.reader(as: .request, completeness: nil).history
         let usage: ScanPlan? = try await Self.usage(in: history)
         let held: Range<Int64>? = usage?.held.bounds
         usagePeriod = held.map(Self.text(of:))

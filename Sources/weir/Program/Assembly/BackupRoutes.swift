@@ -19,6 +19,7 @@ internal import RecordStorage
 internal import Settings
 internal import Supervision
 internal import Timestamps
+internal import TrafficQueries
 internal import Transport
 internal import WorkloadService
 
@@ -87,8 +88,9 @@ struct BackupRoutes: Sendable {
         let clock: StateClock = control.node.clock
         let scope: BackupScope = BackupScope(
             includesSamples: includesSamples, replayTime: clock.isCapture ? clock.now : nil)
-        let histories: [HistoryBackup] = try await control.queries.history.backups(
-            of: scope, skipsUnresponsive: allowsGaps)
+        let histories: [HistoryBackup] = try await control.traffic.reader(as: .request, completeness: nil).history
+            .backups(
+                of: scope, skipsUnresponsive: allowsGaps)
         let completeness: BackupCompleteness = try await BackupCompleteness(of: histories, in: control)
         if !allowsGaps, let gap = completeness.gap { throw BackupError("\(gap.description); \(gap.remedy)") }
         try await storePendingChanges()
@@ -111,15 +113,16 @@ struct BackupRoutes: Sendable {
 
     /// A full store must not prevent the backup of what it has, so only the facts, which bills need, are required.
     private func storePendingChanges() async throws {
-        _ = await control.labels.current()
+        _ = await control.model.labels.current()
         let services: [any PersistentService] = [
-            control.fabricMonitor, control.counting, control.labels, control.workloads, control.alerts, audit,
+            control.model.fabric, control.model.counting, control.model.labels, control.workloads, control.alerts,
+            audit,
         ]
         for service in services where await service.persistence.isLoaded {
             try? await service.flush(limitedBy: .machine)
         }
         await audit.storePendingEntries()
-        try await control.labels.facts.synchronize()
+        try await control.model.labels.facts.synchronize()
     }
 
     private func contents() async throws -> BackupContents {

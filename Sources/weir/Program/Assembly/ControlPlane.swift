@@ -3,6 +3,7 @@
 
 internal import ActiveDefinitions
 internal import AlertService
+internal import APISupport
 internal import BGPSpeaker
 internal import Clocks
 internal import ClusterLeadership
@@ -37,7 +38,7 @@ struct ControlPlane: Sendable {
     /// What differs between a single server and a coordinator.
     struct Node: Sendable {
         var hosts: @Sendable () -> HostSet
-        var historyHosts: @Sendable () -> [any HistoryHost]
+        var historyNodes: @Sendable () -> [any HistoryNode]
         var clock: StateClock
         var events: EventLog
         var definitions: DefinitionService
@@ -70,14 +71,10 @@ struct ControlPlane: Sendable {
     let node: Node
     let recordWrites: WritePause
     let supervisor: Supervisor
-    let queries: QueryCoordinator
+    let traffic: TrafficService
     let scrapedFlows: TemporaryFlows, consoleFlows: TemporaryFlows
     let poller: SNMPPoller
-    let fabricMonitor: FabricMonitor
-    let hosts: HostMonitor
-    let labels: LabelMonitor
-    let counting: CountingMonitor
-    let traits: TraitMonitor
+    let model: NetworkMonitors
     let gpuJobs: GPUJobMonitor
     let fabricThresholds: FabricThresholds
     let protector: Protector
@@ -96,17 +93,19 @@ struct ControlPlane: Sendable {
         let clock = supervisor.clock
         let leader = supervisor.leader
         let definitions = node.definitions
-        var queries = QueryCoordinator(hosts: node.hosts, clock: node.clock, catalogue: standardCatalogue(settings))
-        queries.history = HistoryCoordinator(hosts: node.historyHosts) { node.clock.now }
-        queries.definitions = { definitions.active }
-        if let cluster = node.cluster { queries.hostChanges = cluster.mapChanges }
-        self.queries = queries
+        let priorityRecords = node.priorityRecords ?? node.records
+        let identities = KnownIdentities(in: priorityRecords, logger: logger)
+        // Those of the jobs. Requests get their readers from `traffic`.
+        let queries = QueryCoordinator(
+            hosts: node.hosts, clock: node.clock, catalogue: standardCatalogue(settings),
+            definitions: { definitions.active }, hostChanges: node.cluster?.mapChanges ?? ChangeSignal(),
+            history: HistoryCoordinator(
+                nodes: node.historyNodes, now: { node.clock.now }, identities: identities, context: QueryContext(.job)))
 
         scrapedFlows = TemporaryFlows(
             definitions, namePrefix: "prometheus_", countMax: DefinitionLimits.scrapedFlows, clock: clock)
         consoleFlows = TemporaryFlows(
             definitions, namePrefix: "web-", countMax: DefinitionLimits.consoleFlows, clock: clock)
-        let priorityRecords = node.priorityRecords ?? node.records
         workloads = WorkloadService(
             node.workloads, records: node.records, forShrinking: priorityRecords, bytesMax: settings.workloadsMemory,
             leader: leader, clock: clock, logger: logger)
@@ -117,32 +116,29 @@ struct ControlPlane: Sendable {
             node.cluster?.hasReplayedAgents ?? (settings.replay != nil || settings.demo != .no)
         }
         poller = SNMPPoller(snmp, queries: queries, clock: clock, logger: logger, publish: node.publishDeviceNames)
-        fabricMonitor = FabricMonitor(
-            queries: queries, records: priorityRecords, leader: leader, collector: { node.collectorStatus },
+        let fabricMonitor = FabricMonitor(
+            queries: queries, identities: identities, records: priorityRecords, leader: leader,
+            collector: { node.collectorStatus },
             logger: logger, pfcReversed: settings.pfcReversed, gradesLinksByImpact: settings.topologyGradeByImpact,
             reportedNeighbors: { [poller] in await poller.devices })
-        hosts = HostMonitor(queries: queries, fabric: fabricMonitor, workloads: node.workloads)
-        labels = LabelMonitor(
-            queries: queries, fabric: fabricMonitor, hosts: hosts, records: node.records, leader: leader, clock: clock,
-            logger: logger, awaitsImport: settings.netbox != nil,
-            polledNames: { [poller] in await poller.names }, deliver: node.deliverLabels)
+        model = NetworkMonitors(
+            queries: queries, fabric: fabricMonitor, workloads: node.workloads, records: node.records, leader: leader,
+            clock: clock, logger: logger, isReplay: { node.clock.isCapture }, awaitsImport: settings.netbox != nil,
+            polledNames: { [poller] in await poller.names }, deliverLabels: node.deliverLabels)
+        let (hosts, labels): (HostMonitor, LabelMonitor) = (model.hosts, model.labels)
         workloadHosts = HostResolver(workloads, directory: hosts, queries: queries)
         gpuJobs = GPUJobMonitor(queries: queries, fabric: fabricMonitor, directory: hosts, workloads: node.workloads)
-        counting = CountingMonitor(
-            queries: queries, fabric: fabricMonitor, records: node.records, leader: leader, logger: logger,
-            isReplay: { node.clock.isCapture })
-        traits = TraitMonitor(counting: counting, labels: labels)
-        var traffic = TrafficService(queries)
-        traffic.fabric = fabricMonitor
-        traffic.counting = counting
-        traffic.labels = labels
-        traffic.traitMonitor = traits
+        traffic = TrafficService(
+            queries, model: model, neighborStatus: { await node.speaker?.status(of: $0) },
+            hasForwardingLoop: {
+                definitions.active.forwardingStatistics(in: node.forwarding()).contains { $0.looped > 0 }
+            })
         fabricThresholds = FabricThresholds(
             traffic: traffic, events: node.events, leader: leader, records: node.cluster == nil ? nil : node.records,
             logEvents: node.logEvents)
         let schedule = NetBoxSource.Schedule(
             pause: .seconds(settings.netboxInterval), includesCables: settings.netboxCables)
-        netBox = try netBoxClient(settings).map { [fabricMonitor, labels] client in
+        netBox = try netBoxClient(settings).map { client in
             NetBoxSource(client, schedule, fabric: fabricMonitor, definitions: definitions, labels: labels)
         }
 
@@ -162,9 +158,9 @@ struct ControlPlane: Sendable {
         var sources = AlertSources(
             queries: queries, events: node.events, fabricThresholds: fabricThresholds, fabricMonitor: fabricMonitor
         ) { attacks.conditions }
-        sources.labels = { [labels] in await labels.current() }
-        sources.hostName = { [hosts] address in await hosts.read { $0[address]?.name } }
-        let storage = HistoryStorageMonitor(queries.history) { [labels] in labels.facts.capacity }
+        sources.labels = { await labels.current() }
+        sources.hostName = { address in await hosts.read { $0[address]?.name } }
+        let storage = HistoryStorageMonitor(queries.history) { labels.facts.capacity }
         sources.dependencies = { [pods, netBox, hostJob = workloadHosts.job.name] in
             var all = [Dependency(.workloadSource, "hosts", job: supervisor.statuses.first { $0.name == hostJob })]
             if pods.isEnabled { all.append(Dependency(.workloadSource, "kubernetes", outcome: await pods.outcome)) }
@@ -173,25 +169,24 @@ struct ControlPlane: Sendable {
         }
         alerts = AlertService(
             sources, records: priorityRecords, notifier: notifier, leader: leader, clock: clock, logger: logger)
-        queries.history.outages = { [weak alerts] in alerts?.outages ?? [] }
 
         let adoption = settings.topologyAdopt ? TopologyAdoption(fabricMonitor, definitions, logger: logger) : nil
         jobs = [
             definitions.addressDatabaseJob, definitions.expiryJob { await node.speaker?.connected ?? [] },
             TemporaryFlows.expiryJob(of: [scrapedFlows, consoleFlows]),
             workloads.job, workloadRetentionJob(settings, workloads, history: queries.history), workloadHosts.job,
-            pods.job, storage.job, storage.provenanceJob, netBox?.job,
+            pods.job, queries.history.openCharts.expiryJob, storage.job, storage.provenanceJob, netBox?.job,
             node.cluster.map { _ in UsageStartRecord(queries.history, records: priorityRecords).job },
             TenantPortResolver(queries: queries, publish: node.publishTenantPorts).job,
-            poller.job { [labels] in labels.definiteTable }.running(whileOpen: node.outbound),
+            poller.job { labels.definiteTable }.running(whileOpen: node.outbound),
             Job(continuous: "promotion") { _ in await node.outbound.follow { _ in await definitions.updateOutputs() } },
             fabricMonitor.job(adaptingWarmingOf: node.cluster, logger: logger),
-            adoption?.job, hosts.job, labels.facts.job, labels.job, labels.facts.gapsJob, counting.job,
-            traits.job, fabricMonitor.dropReasonsJob, fabricMonitor.trafficJob,
+            adoption?.job, hosts.job, labels.facts.job, labels.job, labels.facts.gapsJob, model.counting.job,
+            model.traits.job, fabricMonitor.dropReasonsJob, fabricMonitor.trafficJob,
             fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
             fabricThresholds.aggregatesJob, fabricThresholds.rearmingJob, alerts.job,
             EventPins(events: node.events, queries: queries).job, IncidentPins(alerts, history: queries.history).job,
-        ].compactMap { $0?.withReservedQueries }
+        ].compactMap(\.self)
     }
 }
 
@@ -216,11 +211,11 @@ extension Job {
         job.run = { [run] clock in if gate.isOpen { try await run(clock) } }
         return job
     }
+}
 
-    fileprivate var withReservedQueries: Job {
-        var job = self
-        job.run = { [run] clock in try await QueryClass.$current.withValue(.job) { try await run(clock) } }
-        return job
+extension OpenCharts {
+    fileprivate var expiryJob: Job {
+        Job("open-charts", every: .seconds(5)) { [self] clock in removeExpired(at: clock.elapsed()) }
     }
 }
 
@@ -265,8 +260,9 @@ extension ControlPlane.Node {
 extension ControlPlane {
     /// Whether a job writes when it stops, which a coordinator can do only before it resigns.
     func writesAtStop(_ job: Job) -> Bool {
-        [fabricMonitor.job, alerts.job, workloads.job, pods.job, labels.job, labels.facts.job].map(\.name).contains(
-            job.name)
+        [model.fabric.job, alerts.job, workloads.job, pods.job, model.labels.job, model.labels.facts.job].map(\.name)
+            .contains(
+                job.name)
     }
 }
 

@@ -78,7 +78,7 @@ final class PublicServer: Sendable {
             guard withAPI else { return own }
             var builtIn = clusterRoutes(api.statistics, api.indent) + api.routes + accessRoutes.apiRoutes
             let diagnosis = SelfDiagnosis(
-                Router(builtIn, access: access, logger: logger), node, control.queries,
+                Router(builtIn, access: access, logger: logger), node, control.traffic,
                 externalPort: settings.sflowExternalPort)
             builtIn += [api.setupRoute(diagnosis)] + ViewRoutes.routes(views, indent: api.indent)
             builtIn += BackupRoutes(settings: settings, control: control, audit: auditStorage, logger: logger).routes

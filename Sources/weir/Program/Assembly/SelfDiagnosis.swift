@@ -1,11 +1,13 @@
 // Runs the checks of `weir doctor` inside the server, on the responses of its own routes.
 
+internal import APISupport
 internal import Bytes
 internal import ClusterLeadership
 internal import DataFiles
 internal import Definitions
 internal import Diagnosis
 internal import FabricHealth
+internal import History
 internal import HTTPRouter
 internal import JSON
 internal import Membership
@@ -15,6 +17,7 @@ internal import QueryDistribution
 internal import QueryScope
 internal import ShardEngine
 internal import Supervision
+internal import TrafficQueries
 internal import Transport
 
 actor SelfDiagnosis {
@@ -22,15 +25,15 @@ actor SelfDiagnosis {
 
     private let router: Router
     private let node: ControlPlane.Node
-    private let queries: QueryCoordinator
+    private let traffic: TrafficService
     private let externalPort: Int?
     /// The last state, against which the next one shows the counters that are growing.
     private var previous: (look: ServerLook, time: ContinuousClock.Instant)?
     /// Simultaneous requests share it.
     private var running: Task<Outcome, Never>?
 
-    init(_ router: Router, _ node: ControlPlane.Node, _ queries: QueryCoordinator, externalPort: Int?) {
-        self.queries = queries
+    init(_ router: Router, _ node: ControlPlane.Node, _ traffic: TrafficService, externalPort: Int?) {
+        self.traffic = traffic
         self.router = router
         self.node = node
         self.externalPort = externalPort
@@ -90,12 +93,11 @@ actor SelfDiagnosis {
 
     private func look() async -> (look: ServerLook, totals: AgentCensus.Totals)? {
         let completeness = Completeness()
-        let instant = queries.now
+        let instant = traffic.now
         let silent = await get("/inventory/silent/json")
         let addresses = (silent?.object?["agents"]?.elements ?? []).compactMap { $0.text.flatMap { IPAddress($0) } }
-        let found = try? await Completeness.$current.withValue(completeness) {
-            try await self.agents(including: addresses, at: instant)
-        }
+        let found = try? await agents(
+            including: addresses, at: instant, traffic.reader(as: .request, completeness: completeness).queries)
         let hasWorkers = completeness.share?.all != 0
         guard let found, hasWorkers, let analyzer = await get("/analyzer/json") else { return nil }
         var look = ServerLook(
@@ -103,7 +105,7 @@ actor SelfDiagnosis {
             warnings: await get("/warnings/json"))
         look.readSilentAgents(silent)
         var notable: [AgentSummary] = found.notable
-        notable.addConfiguredNames(from: queries.definitions().assignedNames, queries.definitions().topology)
+        notable.addConfiguredNames(from: traffic.definitions().assignedNames, traffic.definitions().topology)
         look.agents = notable.map { ServerLook.Agent($0, sharedBy: found.devices[$0.address] ?? [], at: instant) }
         let listed = AgentCensus.Totals(of: found.notable)
         func unlisted(_ total: (AgentCensus.Totals) -> UInt64) -> UInt64 {
@@ -117,7 +119,7 @@ actor SelfDiagnosis {
     }
 
     /// - Returns: also the devices that share each agent address.
-    private func agents(including silent: [IPAddress], at instant: Instant) async throws
+    private func agents(including silent: [IPAddress], at instant: Instant, _ queries: QueryCoordinator) async throws
         -> (totals: AgentCensus.Totals, notable: [AgentSummary], devices: [IPAddress: [IPAddress]])
     {
         let criteria = AgentCensusQuery.Criteria(

@@ -38,18 +38,18 @@ final class DemoHistory: Sendable {
     private static let bytesMax = 64 << 20
 
     private let scenario: DemoScenario
-    private let live: LocalHistoryHost
+    private let live: LocalHistoryNode
     private let logger: Logger
-    private let recorded = Mutex<(any HistoryHost)?>(nil)
+    private let recorded = Mutex<(any HistoryNode)?>(nil)
 
     /// nil if the scenario has no such history.
-    init?(_ scenario: DemoScenario, before live: LocalHistoryHost?, logger: Logger) {
+    init?(_ scenario: DemoScenario, before live: LocalHistoryNode?, logger: Logger) {
         guard scenario.isComplete, let live else { return nil }
         (self.scenario, self.live, self.logger) = (scenario, live, logger)
     }
 
     /// Empty until all of it is recorded.
-    var hosts: [any HistoryHost] { recorded.withLock { $0.map { [$0] } ?? [] } }
+    var hosts: [any HistoryNode] { recorded.withLock { $0.map { [$0] } ?? [] } }
 
     /// The console recognizes the demo by this job.
     var job: Job {

@@ -100,7 +100,7 @@ struct DemoScenario: Sendable {
             slowed.pause = { max(.seconds(seconds), job.pause?($0) ?? .zero) }
             return slowed
         }
-        let fabric = control.fabricMonitor
+        let fabric = control.model.fabric
         return [
             slowed(fabric.job, to: 5), slowed(fabric.dropReasonsJob, to: 5), slowed(control.gpuJobs.job, to: 20),
             slowed(control.alerts.job, to: 5),

@@ -15,20 +15,20 @@ package final class RetainedWindows: ReaderCache {
     }
 
     private struct State {
-        var slots: [Key: (slot: Slot, lastUse: Int)] = [:]
-        var isExpiring = false
-        /// The time, as a number of expiry periods.
-        var period = 0
+        var slots: [Key: (slot: Slot, lastUse: Duration)] = [:]
+        /// As of the last call of `removeExpired`.
+        var now: Duration = .zero
         /// After a release. With their full budget, the windows would reach the memory limit again at once.
-        var reducedBudget: (bytes: Int, until: Int)?
+        var reducedBudget: (bytes: Int, until: Duration)?
     }
 
     private let state = Mutex(State())
     private let bytesMax: Int
 
     private static let liveKey = Key(source: .live, archive: nil)
-    private static let expiryPeriod = Duration.seconds(30), idlePeriodsMax = 10
-    private static let reducedPeriods = 20, reducedBytesMin = 16 << 20
+    private static let idleTimeMax: Duration = .seconds(300)
+    private static let reducedTime: Duration = .seconds(600)
+    private static let reducedBytesMin: Int = 16 << 20
 
     /// - Parameter bytesMax: for the samples of the live window.
     package init(bytesMax: Int) { self.bytesMax = bytesMax }
@@ -63,7 +63,7 @@ package final class RetainedWindows: ReaderCache {
             guard let (key, bytes) = sizes.first(where: { $0.key != Self.liveKey }) ?? sizes.first else { return false }
             state.slots[key] = nil
             if key == Self.liveKey {
-                state.reducedBudget = (max(bytes / 2, Self.reducedBytesMin), state.period + Self.reducedPeriods)
+                state.reducedBudget = (max(bytes / 2, Self.reducedBytesMin), state.now + Self.reducedTime)
             }
             return true
         }
@@ -73,28 +73,16 @@ package final class RetainedWindows: ReaderCache {
         state.withLock { state in
             let key = Key(source: scope.source, archive: scope.archive)
             let slot = state.slots[key]?.slot ?? Slot()
-            state.slots[key] = (slot, state.period)
-            if !state.isExpiring { scheduleExpiry() }
-            state.isExpiring = true
+            state.slots[key] = (slot, state.now)
             return slot
         }
     }
 
-    private func scheduleExpiry() {
-        Task.detached { [weak self] in
-            repeat { try await Task.sleep(for: Self.expiryPeriod) } while self?.removeIdle() == true
-        }
-    }
-
-    /// - Returns: whether anything has yet to expire.
-    private func removeIdle() -> Bool {
+    package func removeExpired(at now: Duration) {
         state.withLock { state in
-            state.period += 1
-            if state.reducedBudget?.until == state.period { state.reducedBudget = nil }
-            let oldest = state.period - Self.idlePeriodsMax
-            state.slots = state.slots.filter { $0.value.lastUse >= oldest }
-            state.isExpiring = !state.slots.isEmpty || state.reducedBudget != nil
-            return state.isExpiring
+            state.now = now
+            if let reduced = state.reducedBudget, reduced.until <= now { state.reducedBudget = nil }
+            state.slots = state.slots.filter { now - $0.value.lastUse <= Self.idleTimeMax }
         }
     }
 }

@@ -71,13 +71,13 @@ package struct HistoryBackupError: Error, CustomStringConvertible {
 }
 
 package struct HistoryBackup: Sendable {
-    private let host: any HistoryHost
+    private let host: any HistorySource
     private var request: BackupRequest
 
     /// nil for this process.
     package var nodeName: String? { host.nodeName }
 
-    fileprivate init(of host: any HistoryHost, scope: BackupScope) {
+    fileprivate init(of host: any HistorySource, scope: BackupScope) {
         self.host = host
         request = BackupRequest(id: .random(in: 0 ... .max), scope: scope, position: 0)
     }
@@ -95,7 +95,7 @@ extension HistoryCoordinator {
     /// One for each host that has a directory.
     /// - Parameter skipsUnresponsive: if false, a host that does not respond is an error.
     package func backups(of scope: BackupScope, skipsUnresponsive: Bool) async throws -> [HistoryBackup] {
-        let hosts: [any HistoryHost] = hosts().filter { !$0.isDeparting }
+        let hosts: [any HistorySource] = hosts().filter { !$0.isDeparting }
         let reports: StorageReports = try await storageReports(of: hosts)
         return try hosts.compactMap { host in
             let report: StorageReport? = reports.first { $0.host.nodeName == host.nodeName }?.report
@@ -109,7 +109,7 @@ extension HistoryCoordinator {
     /// The times of which any running host with a directory has usage.
     package func persistedUsageTimes() async throws -> Intervals {
         let reports: StorageReports = try await storageReports(of: hosts().filter { !$0.isDeparting })
-        let persistent: [any HistoryHost] = reports.filter { $0.report.healths[.disk] != nil }.map(\.host)
+        let persistent: [any HistorySource] = reports.filter { $0.report.healths[.disk] != nil }.map(\.host)
         let request: SurveyRequest = SurveyRequest(agents: .all, interval: past, reading: .usage)
         let surveys: Surveys = try await survey(request, of: persistent)
         return Intervals(union: surveys.flatMap(\.survey.ownershipIntervals).map(\.interval)).clamped(to: past)
@@ -121,7 +121,7 @@ extension HistoryCoordinator {
     }
 }
 
-extension HistoryHost {
+extension HistorySource {
     fileprivate var title: String { nodeName.map { "the worker \($0)" } ?? "the history" }
 }
 

@@ -11,7 +11,7 @@ extension HistoryCoordinator {
     func addingArchives(to present: Surveys, for request: SurveyRequest) async throws -> Surveys {
         let wanted = request.interval.withHandoverMargin
         let recorded = wanted.clamped(to: past)
-        let plan = ScanPlan(present, agents: .all, interval: recorded, outages: [], costMax: nil)
+        let plan = ScanPlan(present, agents: .all, interval: recorded, outages: [], context: context, costMax: nil)
         let isShared = present.contains { !$0.survey.archivedElsewhere.isEmpty }
         let isComplete = plan.incomplete.isEmpty && plan.unrecorded(in: recorded, unreadable: Intervals()).isEmpty
         guard isShared || !isComplete else { return present }
@@ -22,17 +22,17 @@ extension HistoryCoordinator {
         }
         var archived = try await survey(request, of: request.needsPayload ? withPayload(listed) : listed)
         // Not every scan is repeated on a replica, and missing names would go unnoticed.
-        for index in archived.indices where (archived[index].host as? ArchiveHost)?.failure != nil {
+        for index in archived.indices where (archived[index].host as? ArchiveSource)?.failure != nil {
             archived[index].survey.lastResort = Intervals(wanted)
         }
-        let read = Set(archived.compactMap { ($0.host as? ArchiveHost)?.version })
+        let read = Set(archived.compactMap { ($0.host as? ArchiveSource)?.version })
         let unread = listed.filter { !read.contains($0.version) }.map { ($0.version.interval, $0.failure) }
         let surveys = present.noting(unread: unread) + archived
         return archived.isEmpty ? surveys : ConcurrentInstallations.resolve(surveys, in: request.interval)
     }
 
     /// - Returns: no archives if there is no bucket, or it cannot be listed.
-    private func archives(besides present: Surveys) async throws -> (archives: [ArchiveHost]?, failure: String?) {
+    private func archives(besides present: Surveys) async throws -> (archives: [ArchiveSource]?, failure: String?) {
         let members = try await storageReports(of: present.map(\.host)).compactMap { Member($0.host, $0.report) }
         let request = ArchiveListRequest(present: members.map(\.archive))
         let able = members.filter { $0.report.isBucketReadable && !$0.host.isDeparting }
@@ -45,7 +45,7 @@ extension HistoryCoordinator {
             guard let versions = response?.value else { continue }
             let archives = versions.map { version in
                 let reader = readers[index...].max { $0.affinity(to: version) < $1.affinity(to: version) }
-                return ArchiveHost(version: version, reader: reader ?? lister)
+                return ArchiveSource(version: version, reader: reader ?? lister)
             }
             return (archives, nil)
         }
@@ -53,8 +53,8 @@ extension HistoryCoordinator {
     }
 
     /// The others would displace the replicas that have it.
-    private func withPayload(_ archives: [ArchiveHost]) async throws -> [ArchiveHost] {
-        var result: [ArchiveHost] = []
+    private func withPayload(_ archives: [ArchiveSource]) async throws -> [ArchiveSource] {
+        var result: [ArchiveSource] = []
         for archive in archives {
             let survey: Survey? = try await archive.respondIfAvailable(to: SurveyRequest.status)
             if survey?.status?.hasPayload == true { result.append(archive) }
@@ -81,13 +81,13 @@ extension Surveys {
 
 /// A host with a bucket, during one query. It reads one archive at a time, because it runs only a few scans.
 private actor Member {
-    let host: any HistoryHost
+    let host: any HistorySource
     let archive: UInt64
     let report: StorageReport
     private var isBusy = false
     private var waiting: [CheckedContinuation<Void, Never>] = []
 
-    init?(_ host: any HistoryHost, _ report: StorageReport) {
+    init?(_ host: any HistorySource, _ report: StorageReport) {
         guard let archive = report.archive else { return nil }
         self.host = host
         self.archive = archive
@@ -108,7 +108,7 @@ private actor Member {
     }
 }
 
-package final class ArchiveHost: HistoryHost {
+package final class ArchiveSource: HistorySource {
     package let version: ArchiveVersion
     private let reader: Member
     private let lastFailure = Mutex<String?>(nil)

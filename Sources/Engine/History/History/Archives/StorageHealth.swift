@@ -19,7 +19,7 @@ package typealias StorageHealths = [StorageKind: StorageHealth]
 package enum StorageKind: String, CaseIterable, Sendable { case disk, bucket, usage }
 
 extension HistoryCoordinator {
-    typealias StorageReports = [(host: any HistoryHost, report: StorageReport)]
+    typealias StorageReports = [(host: any HistorySource, report: StorageReport)]
 
     /// A storage fails if it does on any host, and works if all hosts confirm that.
     package func storageHealth() async throws -> StorageHealths {
@@ -32,7 +32,7 @@ extension HistoryCoordinator {
         try await storageReports(of: hosts()).map(\.report.hiddenUntil).min() ?? 0
     }
 
-    func storageHealth(of hosts: [any HistoryHost], _ reports: StorageReports) -> StorageHealths {
+    func storageHealth(of hosts: [any HistorySource], _ reports: StorageReports) -> StorageHealths {
         let haveAllResponded = !hosts.isEmpty && reports.count == hosts.count
         var result = StorageHealths()
         for kind in StorageKind.allCases {
@@ -52,9 +52,9 @@ extension HistoryCoordinator {
     }
 
     /// Leaves out the hosts that do not respond.
-    func storageReports(of hosts: [any HistoryHost]) async throws -> StorageReports {
+    func storageReports(of hosts: [any HistorySource]) async throws -> StorageReports {
         let reports: StorageReports = try await withThrowingTaskGroup(
-            of: (host: any HistoryHost, report: StorageReport)?.self
+            of: (host: any HistorySource, report: StorageReport)?.self
         ) { group in
             for host in hosts {
                 group.addTask {
@@ -67,12 +67,14 @@ extension HistoryCoordinator {
             }
             return try await group.reduce(into: []) { if let one = $1 { $0.append(one) } }
         }
-        if let id = reports.compactMap({ $0.report.installation?.clusterID }).min() { clusterID.withLock { $0 = id } }
+        if let id = reports.compactMap({ $0.report.installation?.clusterID }).min() {
+            shared.clusterID.withLock { $0 = id }
+        }
         return reports
     }
 }
 
-extension HistoryHost {
+extension HistorySource {
     func respondIfAvailable<Request: HistoryRequest>(to request: Request) async throws -> Request.Response? {
         do { return try await respond(to: request) } catch is HostUnavailable { return nil }
     }

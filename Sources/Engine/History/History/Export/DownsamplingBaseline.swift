@@ -15,7 +15,7 @@ package struct DownsamplingBaseline: Sendable {
     }
 
     /// The selected times of which the host has deleted samples since.
-    func timesDownsampledSince(on host: PlannedHost, in selection: Selection) async throws -> Intervals {
+    func timesDownsampledSince(on host: PlannedSource, in selection: Selection) async throws -> Intervals {
         var changed = Intervals()
         for (oneIn, times) in try await currentTiers(of: host) where oneIn > 1 {
             let selected = times.intersection(selection.allTimes)
@@ -24,7 +24,7 @@ package struct DownsamplingBaseline: Sendable {
         return changed
     }
 
-    private func currentTiers(of host: PlannedHost) async throws -> [Int: Intervals] {
+    private func currentTiers(of host: PlannedSource) async throws -> [Int: Intervals] {
         guard let status = try await host.respond(to: SurveyRequest.status).status else { return [:] }
         return needsPayload ? status.payloadTiersWithAbsent : status.tiers
     }

@@ -7,7 +7,7 @@ internal import Wire
 
 package actor SampleExport {
     /// A selection that remains to be read, and the plan that knows its replicas.
-    private typealias Page = (plan: ScanPlan, host: PlannedHost, selection: Selection)
+    private typealias Page = (plan: ScanPlan, host: PlannedSource, selection: Selection)
 
     private let plan: ScanPlan
     private let layout: SampleRowsRequest.Layout

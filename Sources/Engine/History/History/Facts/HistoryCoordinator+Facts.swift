@@ -19,7 +19,7 @@ package struct FactNeeds: Sendable {
     }
 }
 
-package protocol PastFactSource: Sendable {
+package protocol DatedFactSource: Sendable {
     /// nil if only the current state is available.
     func facts(for needs: FactNeeds, during interval: Range<Int64>) async throws -> PastFacts?
     /// By the ifIndex of each time; empty while the facts are not loaded.
@@ -27,8 +27,8 @@ package protocol PastFactSource: Sendable {
 }
 
 /// The history of a worker or an archive, as a store of facts.
-package struct FactHost: Sendable {
-    fileprivate let host: any HistoryHost
+package struct FactStore: Sendable {
+    fileprivate let host: any HistorySource
     /// Set for the hosts of ``FactSources``.
     fileprivate var selection: Selection?
 
@@ -36,7 +36,7 @@ package struct FactHost: Sendable {
     private static let partitionCount = 16
 
     package var name: String? { host.nodeName }
-    package var archive: ArchiveVersion? { (host as? PlannedHost)?.archive?.version }
+    package var archive: ArchiveVersion? { (host as? PlannedSource)?.archive?.version }
 
     package func pageIDs() async throws -> [UInt64] { try await host.respond(to: FactPagesRequest()).ids }
 
@@ -63,7 +63,7 @@ package struct FactHost: Sendable {
 
 /// The hosts from which the history is read.
 package struct FactSources: Sendable {
-    package let hosts: [FactHost]
+    package let hosts: [FactStore]
     /// The times that running hosts have recorded. Archived facts of those times are either known already, or belong
     /// to another installation.
     package let ownTimes: Intervals
@@ -72,10 +72,7 @@ package struct FactSources: Sendable {
 }
 
 extension HistoryCoordinator {
-    /// Requests about the past set this. Without it, queries use the current labels, links and hosts.
-    @TaskLocal package static var pastFacts: (any PastFactSource)?
-
-    package var factHosts: [FactHost] { hosts().map { FactHost(host: $0) } }
+    package var factHosts: [FactStore] { hosts().map { FactStore(host: $0) } }
 
     package func factSources() async throws -> FactSources {
         let interval = past
@@ -83,7 +80,8 @@ extension HistoryCoordinator {
             SurveyRequest(agents: .all, interval: interval, reading: .usage), isExact: true)
         let own = plan.parts.filter { $0.host.archive == nil }.flatMap(\.selection.allTimes.ranges)
         return FactSources(
-            hosts: plan.parts.map { FactHost(host: $0.host, selection: $0.selection) }, ownTimes: Intervals(union: own),
+            hosts: plan.parts.map { FactStore(host: $0.host, selection: $0.selection) },
+            ownTimes: Intervals(union: own),
             failure: plan.gaps(in: interval).compactMap(\.reason).last)
     }
 
@@ -97,8 +95,8 @@ extension HistoryCoordinator {
 
     func facts(for request: SurveyRequest) async throws -> PastFacts? {
         var needs = request.facts
-        if [.topology, .edge, .core].contains(request.agents.base) { needs.links = true }
-        guard !needs.isEmpty, let facts = try await Self.pastFacts?.facts(for: needs, during: request.interval) else {
+        if request.agents.dependsOnLinks { needs.links = true }
+        guard !needs.isEmpty, let facts = try await context.facts?.facts(for: needs, during: request.interval) else {
             return nil
         }
         return facts.isEmpty ? nil : facts

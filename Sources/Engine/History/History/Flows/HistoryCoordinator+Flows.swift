@@ -107,7 +107,7 @@ struct FlowQueryRun {
     }
 
     /// Background jobs allow for the sampling error, whereas people take it for traffic.
-    private var isShown: Bool { QueryClass.current != .job && !query.isProbe }
+    private func isShown(_ plan: ScanPlan) -> Bool { plan.context.queryClass != .job && !query.isProbe }
 
     func survey(summaries: SummaryNeeds?) -> SurveyRequest {
         var survey = SurveyRequest(
@@ -123,12 +123,12 @@ struct FlowQueryRun {
     }
 
     func result(_ plan: ScanPlan, _ charts: OpenCharts) async throws -> HistoryFlows {
-        let key = OpenCharts.Key(query, function)
+        let key = OpenCharts.Key(query, function, plan.context)
         if let key, let chart = charts[key] {
             let read = plan.reading(level: chart.level)
             if let refreshed = try await chart.refreshed(to: steps, scan, read) { return result(of: refreshed, read) }
         }
-        let (counted, read) = try await count(isShown && plan.isSmall ? plan.reading(level: 0) : plan)
+        let (counted, read) = try await count(isShown(plan) && plan.isSmall ? plan.reading(level: 0) : plan)
         if let key, let chart = OpenChart(counted, of: query, steps, read) { charts.retain(chart, as: key) }
         return result(of: counted, read)
     }
@@ -224,7 +224,7 @@ struct FlowQueryRun {
         let largest = FlowRanking(scan.cells, mode: mode, count: min(query.count, ScanPlan.accurateFlowCount)).top
         let rates = largest.map { scan.cells.tallies[$0.cell] }
         let forFlows = plan.refined(forLargest: rates, scan.report, hasCountingRules: mode == .dedup)
-        guard isShown, mode.isAdditive else { return forFlows }
+        guard isShown(plan), mode.isAdditive else { return forFlows }
         let forPoints = plan.refined(forPoints: steps.count, samples: scan.cells.samples, scan.report)
         return [forFlows, forPoints].compactMap(\.self).min { $0.level < $1.level }
     }

@@ -25,40 +25,51 @@ package final class OpenCharts: Sendable {
         let usesCurrentPorts: Bool
     }
 
-    private let charts = Mutex<[Key: OpenChart]>([:])
+    private struct State {
+        var charts: [Key: (chart: OpenChart, expiry: Duration)] = [:]
+        /// As of the last call of `removeExpired`.
+        var now: Duration = .zero
+    }
+
+    private let state = Mutex(State())
 
     package static let lifetimeSeconds = 60
     /// The console's largest chart has 100 flows of 120 points. Together they take at most about 30 MB.
     private static let countMax = 32, pointsMax = 12_500
 
-    subscript(key: Key) -> OpenChart? { charts.withLock { $0[key] } }
+    subscript(key: Key) -> OpenChart? { state.withLock { $0.charts[key]?.chart } }
 
     func retain(_ chart: OpenChart, as key: Key) {
         guard chart.pointCount <= Self.pointsMax else { return }
-        charts.withLock { if $0.count < Self.countMax || $0[key] != nil { $0[key] = chart } }
-        // The time of the data stands still at the end of a replay.
-        Task { [weak self, id = chart.id] in
-            try? await Task.sleep(for: .seconds(Self.lifetimeSeconds))
-            self?.charts.withLock { if $0[key]?.id == id { $0[key] = nil } }
+        state.withLock { state in
+            guard state.charts.count < Self.countMax || state.charts[key] != nil else { return }
+            state.charts[key] = (chart, state.now + .seconds(Self.lifetimeSeconds))
+        }
+    }
+
+    /// - Parameter now: by a monotonic clock, because the time of the data stands still at the end of a replay.
+    package func removeExpired(at now: Duration) {
+        state.withLock { state in
+            state.now = now
+            state.charts = state.charts.filter { $0.value.expiry > now }
         }
     }
 }
 
 extension OpenCharts.Key {
     /// nil unless the query may be refreshed. Only sums have a rest that needs no list of its flows.
-    init?(_ query: HistoryFlowsQuery, _ function: ValueFunction) {
+    init?(_ query: HistoryFlowsQuery, _ function: ValueFunction, _ context: QueryContext) {
         guard let version = query.refreshableWithDefinitions, let step = query.step else { return nil }
         guard function == .rate, query.mode == .sum || query.mode == .dedup else { return nil }
         guard !query.isExact, query.handle == nil else { return nil }
         self.init(
             definition: query.definition, definitionsVersion: version, agents: query.agents, source: query.source,
-            mode: query.mode, count: query.count, step: step, usesDatedFacts: HistoryCoordinator.pastFacts != nil,
+            mode: query.mode, count: query.count, step: step, usesDatedFacts: context.facts != nil,
             usesCurrentPorts: query.usesCurrentPorts)
     }
 }
 
 struct OpenChart: Sendable {
-    fileprivate let id = UInt64.random(in: .min ... .max)
     /// With the cells of the listed flows only.
     private let counted: FlowPoints
     private let steps: Steps

@@ -6,10 +6,9 @@ internal import Bytes
 internal import Labels
 
 package struct PortNaming {
-    private typealias Query = (host: any HistoryHost, request: PortNamesRequest)
+    private typealias Query = (host: any HistorySource, request: PortNamesRequest)
 
     private let plan: ScanPlan
-    private let source: (any PastFactSource)? = HistoryCoordinator.pastFacts
     private var facts: [IPAddress: [UInt32: Dated<[String]>]] = [:]
 
     /// The leader can take this long to notice a renaming.
@@ -49,7 +48,7 @@ package struct PortNaming {
     }
 
     private mutating func timeline(of port: PortID) -> Dated<[String]>? {
-        if facts[port.agent] == nil { facts[port.agent] = source?.portNames(of: port.agent) }
+        if facts[port.agent] == nil { facts[port.agent] = plan.context.facts?.portNames(of: port.agent) }
         return facts[port.agent]?[port.ifIndex]
     }
 

@@ -5,7 +5,7 @@
 internal import AgentCoverage
 
 package struct PortSources: Sendable {
-    package typealias Part = (host: any HistoryHost, selection: Selection)
+    package typealias Part = (host: any HistorySource, selection: Selection)
 
     package let parts: [Part]
     /// The shards of the switches' current addresses, in ascending order.

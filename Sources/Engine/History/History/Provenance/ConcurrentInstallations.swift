@@ -39,7 +39,7 @@ struct ConcurrentInstallations {
         return surveys.compactMap { host, survey in
             var survey = survey
             installations.apply(to: &survey)
-            guard host is ArchiveHost else { return (host, survey) }
+            guard host is ArchiveSource else { return (host, survey) }
             let recorded = Intervals(union: survey.runs.flatMap(\.times.ranges)).clamped(to: interval)
             let used = recorded.subtracting(survey.withheld)
             survey.outages = survey.outages.intersection(used)
@@ -53,7 +53,7 @@ struct ConcurrentInstallations {
                 var recording = recordings[run.installation] ?? Recording(run: run)
                 recording.run.times.formUnion(run.times)
                 recording.run.active.formUnion(run.active)
-                if !(host is ArchiveHost) { recording.isLocal = true }
+                if !(host is ArchiveSource) { recording.isLocal = true }
                 recordings[run.installation] = recording
             }
         }

@@ -12,11 +12,11 @@ extension HistoryCoordinator {
         let reports = try await storageReports(of: hosts)
         let haveAllResponded = !hosts.isEmpty && reports.count == hosts.count
         let fresh = UInt64(past.upperBound) ^ UInt64.random(in: 0...Self.clusterIDRandomBits)
-        let id = clusterID.withLock { known in
+        let id = shared.clusterID.withLock { known in
             // A silent worker may have an ID already.
             if known == nil, haveAllResponded { known = fresh }
             return known
         }
-        await broadcast(StorageRequest(clusterID: id, outages: Intervals(union: await outages())))
+        await broadcast(StorageRequest(clusterID: id, outages: Intervals(union: outages.ofCollector)))
     }
 }

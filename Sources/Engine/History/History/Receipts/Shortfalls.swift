@@ -86,7 +86,7 @@ struct Shortfalls {
     private init(_ surveys: Surveys) {
         var sources: [UInt64: Source] = [:]
         // Present hosts are one cluster, whether or not they know its ID.
-        let hasArchives: Bool = surveys.contains { $0.host is ArchiveHost }
+        let hasArchives: Bool = surveys.contains { $0.host is ArchiveSource }
         var active = Intervals()
         let hasSilences: Bool = surveys.contains { !$0.survey.silences.isEmpty }
         for (_, survey) in surveys {

@@ -6,49 +6,49 @@ package import Bytes
 internal import QueryScope
 internal import Synchronization
 
-/// Each class has its own slots, so that neither slow downloads nor dashboards keep the detectors from running.
-package enum QueryClass: CaseIterable, Sendable {
-    case request, download, job
-
-    @TaskLocal package static var current = QueryClass.request
+/// Knows the former addresses and ifIndexes of switches.
+package protocol IdentitySource: Sendable {
+    func identities() async -> IdentityHistory
 }
 
-package final class HistoryCoordinator: Sendable {
-    package let hosts: @Sendable () -> [any HistoryHost]
+/// Copies differ only in their context. They share the slots of queries and the open charts.
+package struct HistoryCoordinator: Sendable {
+    final class Shared: Sendable {
+        fileprivate let running = Mutex<[QueryClass: Int]>([:])
+        /// The ID that the workers reported last, which a new worker gets even if all others have just left.
+        let clusterID = Mutex<UInt64?>(nil)
+    }
+
+    package var context: QueryContext
+    package let outages: KnownOutages
+    package let openCharts: OpenCharts = OpenCharts()
+    let shared: Shared = Shared()
+    private let nodes: @Sendable () -> [any HistoryNode]
     private let now: @Sendable () -> Int64
-    private let running = Mutex<[QueryClass: Int]>([:])
-    private let sources = Mutex(Sources())
-    /// The ID that the workers reported last, which a new worker gets even if all others have just left.
-    let clusterID = Mutex<UInt64?>(nil)
-    let openCharts = OpenCharts()
-
-    /// A bare closure in a generic container gets another thunk around it with every access.
-    private struct Sources {
-        var outages: @Sendable () async -> [Range<Int64>] = { [] }
-        var identities: @Sendable () async -> IdentityHistory = { IdentityHistory() }
-    }
-
-    /// The intervals in which not all datagrams could be received, which results report as gaps. A current outage ends
-    /// at `Int64.max`. Unit: nanoseconds since the Unix epoch.
-    package var outages: @Sendable () async -> [Range<Int64>] {
-        get { sources.withLock { $0.outages } }
-        set { sources.withLock { $0.outages = newValue } }
-    }
-
-    package var identities: @Sendable () async -> IdentityHistory {
-        get { sources.withLock { $0.identities } }
-        set { sources.withLock { $0.identities = newValue } }
-    }
+    private let identitySource: (any IdentitySource)?
 
     /// Number of concurrent queries of each class.
     package static let queriesMax = 8
     /// A query is repeated with the remaining hosts if one fails between its scans.
     private static let attemptsMax = 3
 
-    /// - Parameter now: the time of the live tables.
-    package init(hosts: @escaping @Sendable () -> [any HistoryHost], now: @escaping @Sendable () -> Int64) {
-        (self.hosts, self.now) = (hosts, now)
+    /// - Parameters:
+    ///   - now: the time of the live tables.
+    ///   - identities: nil if no switch has had another address or other ifIndexes.
+    package init(
+        nodes: @escaping @Sendable () -> [any HistoryNode], now: @escaping @Sendable () -> Int64,
+        outages: KnownOutages = KnownOutages(), identities: (any IdentitySource)? = nil, context: QueryContext
+    ) {
+        self.nodes = nodes
+        self.now = now
+        self.outages = outages
+        self.context = context
+        identitySource = identities
     }
+
+    package func hosts() -> [any HistorySource] { nodes().map { NodeSource(node: $0, queryClass: context.queryClass) } }
+
+    package func identities() async -> IdentityHistory { await identitySource?.identities() ?? IdentityHistory() }
 
     /// Retains the datagrams of these agents and times at full resolution, as far as they still have it and the budget
     /// allows.
@@ -65,9 +65,10 @@ package final class HistoryCoordinator: Sendable {
 
     package func status() async throws -> HistoryStatus {
         let surveys = try await survey(.status)
-        let plan = ScanPlan(surveys, agents: .all, interval: past, outages: await outages(), costMax: nil)
+        let plan = ScanPlan(
+            surveys, agents: .all, interval: past, outages: outages.ofCollector, context: context, costMax: nil)
         let statuses = surveys.compactMap {
-            $0.host is ArchiveHost ? $0.survey.status?.archived : $0.survey.status?.from(worker: $0.host.nodeName)
+            $0.host is ArchiveSource ? $0.survey.status?.archived : $0.survey.status?.from(worker: $0.host.nodeName)
         }
         var status = HistoryStatus(statuses, plan)
         let hosts = hosts()
@@ -80,28 +81,28 @@ package final class HistoryCoordinator: Sendable {
     package var past: Range<Int64> { 0..<min(max(0, now()), historyTimeMax - 1) + 1 }
 
     /// Counts a query as running until the result is released.
-    func admit(as queryClass: QueryClass = .current) throws -> Admission {
-        try running.withLock { counts in
+    func admit(as queryClass: QueryClass) throws -> Admission {
+        try shared.running.withLock { counts in
             guard counts[queryClass, default: 0] < HistoryCoordinator.queriesMax else { throw HistoryError.busy }
             counts[queryClass, default: 0] += 1
         }
-        return Admission(queryClass, of: self)
+        return Admission(queryClass, of: shared)
     }
 
     final class Admission: Sendable {
         private let queryClass: QueryClass
-        private let coordinator: HistoryCoordinator
+        private let shared: Shared
 
-        fileprivate init(_ queryClass: QueryClass, of coordinator: HistoryCoordinator) {
+        fileprivate init(_ queryClass: QueryClass, of shared: Shared) {
             self.queryClass = queryClass
-            self.coordinator = coordinator
+            self.shared = shared
         }
 
-        deinit { coordinator.running.withLock { $0[queryClass]? -= 1 } }
+        deinit { shared.running.withLock { $0[queryClass]? -= 1 } }
     }
 
     package func admitted<Result>(_ body: () async throws -> Result) async throws -> Result {
-        let admission = try admit()
+        let admission = try admit(as: context.queryClass)
         defer { extendLifetime(admission) }
         for _ in 1..<HistoryCoordinator.attemptsMax {
             do { return try await body() } catch is HostUnavailable { continue }
@@ -131,8 +132,9 @@ package final class HistoryCoordinator: Sendable {
             surveys = try await survey(request)
         }
         return ScanPlan(
-            surveys, agents: request.agents, interval: interval, outages: await outages(),
-            identities: identities, facts: try await facts(for: request), costMax: isExact ? nil : costMax)
+            surveys, agents: request.agents, interval: interval, outages: outages.ofCollector,
+            identities: identities, facts: try await facts(for: request), context: context,
+            costMax: isExact ? nil : costMax)
     }
 
     private func survey(_ request: SurveyRequest) async throws -> Surveys {
@@ -143,7 +145,7 @@ package final class HistoryCoordinator: Sendable {
     }
 
     /// Hosts that do not respond or do not record are left out; what only they hold becomes a gap.
-    func survey(_ request: SurveyRequest, of hosts: [any HistoryHost]) async throws -> Surveys {
+    func survey(_ request: SurveyRequest, of hosts: [any HistorySource]) async throws -> Surveys {
         let present: Int64 = past.upperBound
         return try await withThrowingTaskGroup(of: (Int, Survey?, isDisabled: Bool).self) { group in
             for (index, host) in hosts.enumerated() {
@@ -168,14 +170,5 @@ package final class HistoryCoordinator: Sendable {
             guard hosts.isEmpty || disabled < hosts.count else { throw HistoryError.disabled }
             return zip(hosts, surveys).compactMap { host, survey in survey.map { (host, $0) } }
         }
-    }
-}
-
-/// The host of a process that records no history.
-package struct DisabledHistory: HistoryHost {
-    package init() {}
-
-    package func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-        throw HistoryError.disabled
     }
 }

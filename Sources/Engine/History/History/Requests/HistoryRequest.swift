@@ -27,21 +27,6 @@ extension HistoryRequest {
     package var namedAgents: AgentSelector? { nil }
 }
 
-package protocol HistoryHost: Sendable {
-    /// nil for this process.
-    var nodeName: String? { get }
-    /// Whether it has left the cluster, and is about to stop.
-    var isDeparting: Bool { get }
-
-    /// - Throws: ``HistoryError``, or `HostUnavailable`.
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response
-}
-
-extension HistoryHost {
-    package var nodeName: String? { nil }
-    package var isDeparting: Bool { false }
-}
-
 package enum HistoryError: UInt8, Error, WireCodable {
     /// No process records history.
     case disabled

@@ -39,7 +39,7 @@ package struct Coverage {
 }
 
 package struct ScanPlan: Sendable {
-    package typealias Part = (host: PlannedHost, selection: Selection)
+    package typealias Part = (host: PlannedSource, selection: Selection)
 
     package private(set) var parts: [Part] = []
     /// The times that any host holds of any needed shard.
@@ -56,7 +56,7 @@ package struct ScanPlan: Sendable {
     private let shardCount: Int
     private(set) var surveys: Surveys
     /// The hosts of `parts`, by their index in `surveys`.
-    private var plannedHosts: [Int: PlannedHost] = [:]
+    private var plannedHosts: [Int: PlannedSource] = [:]
     /// By shard; see ``HourOwners/undividedHours``.
     package internal(set) var undividedHours: [Int: Intervals] = [:]
     /// By shard; see ``HourOwners/approximateHours``.
@@ -70,6 +70,7 @@ package struct ScanPlan: Sendable {
     let interval: Range<Int64>
     let identities: IdentityHistory
     private let facts: PastFacts?
+    let context: QueryContext
     /// The work of the level that is read, and of each finer one.
     package private(set) var plannedCost = 0.0
     private var finerCosts: [Double] = []
@@ -92,7 +93,7 @@ package struct ScanPlan: Sendable {
     init(
         _ surveys: Surveys, agents: AgentSelector, interval: Range<Int64>,
         outages: [Range<Int64>], identities: IdentityHistory = IdentityHistory(), facts: PastFacts? = nil,
-        costMax: Int?
+        context: QueryContext, costMax: Int?
     ) {
         // Hosts differ if some have recorded this interval with another number of shards.
         let shardCount = surveys.reduce(1) { RecordedIntervals.commonShardCount($0, $1.survey.shardCount) ?? $0 }
@@ -116,6 +117,7 @@ package struct ScanPlan: Sendable {
         self.needed = needed
         self.identities = identities
         self.facts = facts
+        self.context = context
 
         let (times, shares) = assignShards()
         func cost(_ level: Int) -> Double {
@@ -176,7 +178,7 @@ package struct ScanPlan: Sendable {
                 let shard = Selection.shard(of: use.address, count: shardCount)
                 return !times[index][shard].isEmpty && !(use.isOnlyAddress && current.contains(shard))
             }
-            let host = PlannedHost(one.host, reading: selection, knownDamage: one.survey.knownDamage)
+            let host = PlannedSource(one.host, reading: selection, knownDamage: one.survey.knownDamage)
             plannedHosts[index] = host
             parts.append((host, selection))
         }
@@ -187,7 +189,7 @@ package struct ScanPlan: Sendable {
     }
 
     /// The hosts that are recording now, each shard with one of them. A replica may lag, so primaries are preferred.
-    var owners: [(host: any HistoryHost, shards: Set<Int>, identities: IdentityHistory)] {
+    var owners: [(host: any HistorySource, shards: Set<Int>, identities: IdentityHistory)] {
         var hostOfShard: [Int: Int] = [:]
         for (index, one) in surveys.enumerated() {
             let open: [RecordedInterval] = one.survey.ownershipIntervals.filter(\.isOpen)
@@ -255,7 +257,7 @@ package struct ScanPlan: Sendable {
 
     /// One damaged part of a merged segment must not cost all agents up to an hour. So what no replica has is read
     /// anyway, and is a lower bound like the traffic during an outage.
-    private mutating func readIntactAgents(of damagedHosts: [Int: PlannedHost]) {
+    private mutating func readIntactAgents(of damagedHosts: [Int: PlannedSource]) {
         let damage = damagedHosts.mapValues { $0.partlyReadable.intersection(excluded) }.filter { !$0.value.isEmpty }
         guard !damage.isEmpty else { return }
         for (index, times) in damage {
@@ -360,7 +362,7 @@ package struct ScanPlan: Sendable {
         let gaps = gaps(in: steps.interval, unreadable: unreadable)
         let partial = gaps.filter { held.overlaps($0.interval) || excluded.overlaps($0.interval) }
         let all = partial.reduce(into: Intervals()) { $0.insert($1.interval) }
-        Completeness.current?.note(
+        context.completeness?.note(
             answered: shardCount - (partial.map(\.shardCount).max() ?? 0), of: shardCount, warming: 0)
         return Coverage(gaps: gaps, seconds: 0, steps: (0..<steps.count).map { (0, all.overlaps(steps[$0])) }).limited(
             to: held, steps)

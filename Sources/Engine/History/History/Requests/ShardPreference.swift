@@ -57,7 +57,7 @@ enum ShardPreference {
     /// in order of the former starts, so that of two replicas the one that has the beginning comes first.
     private static func extendedToClusterStart(_ originals: [Candidate], _ surveys: Surveys) -> [Candidate] {
         var originals = originals.ordered { $0.recorded.interval.lowerBound < $1.recorded.interval.lowerBound }
-        let hasArchives = surveys.contains { $0.host is ArchiveHost }
+        let hasArchives = surveys.contains { $0.host is ArchiveSource }
         // Present hosts are one cluster, whether or not they know its ID.
         var present = Intervals()
         var byInstallation: [Installation: Intervals] = [:]
@@ -68,12 +68,12 @@ enum ShardPreference {
             let installation = runs.last { $0.times.overlaps(recorded.interval) }?.installation ?? .unidentifiedCluster
             installations.append(installation)
             byInstallation[installation, default: Intervals()].insert(recorded.interval)
-            if !(surveys[host].host is ArchiveHost) { present.insert(recorded.interval) }
+            if !(surveys[host].host is ArchiveSource) { present.insert(recorded.interval) }
         }
         for (index, installation) in installations.enumerated() {
             let own = originals[index].recorded.interval
             var start = byInstallation[installation]?.range(containing: own.lowerBound)?.lowerBound ?? own.lowerBound
-            if !(surveys[originals[index].host].host is ArchiveHost) {
+            if !(surveys[originals[index].host].host is ArchiveSource) {
                 start = min(start, present.range(containing: own.lowerBound)?.lowerBound ?? start)
             }
             originals[index].recorded.interval = start..<own.upperBound

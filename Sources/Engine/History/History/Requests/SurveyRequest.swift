@@ -154,7 +154,7 @@ extension HistorySnapshot {
     }
 }
 
-typealias Surveys = [(host: any HistoryHost, survey: Survey)]
+typealias Surveys = [(host: any HistorySource, survey: Survey)]
 
 package struct Survey: Sendable {
     let shardCount: Int

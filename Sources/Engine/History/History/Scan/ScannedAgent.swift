@@ -279,7 +279,7 @@ package struct ScannedAgents {
             let isUnchanged = period.currentAddress == address && period.renumbering == nil
             return (period.until, isUnchanged ? nil : make(as: period))
         }
-        let needsNode = [.topology, .edge, .core].contains(selection.agents.base)
+        let needsNode = selection.agents.dependsOnLinks
         let hasNode = agent.naming.node != nil || agent.former.contains { $0.agent?.naming.node != nil }
         let hadNode = links[0]?.values.contains { $0 != nil } ?? hasNode
         return hadNode || !needsNode ? agent : nil

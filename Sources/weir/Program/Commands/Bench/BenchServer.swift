@@ -15,6 +15,7 @@ internal import HTTPRouter
 internal import Ingest
 internal import Logging
 internal import MetricCatalogue
+internal import Monitors
 internal import Prometheus
 internal import QueryDistribution
 internal import RestAPI
@@ -45,48 +46,52 @@ struct BenchServer: Sendable {
         }
         filler.flush()
         await pool.drain()
-        var queries = QueryCoordinator(hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard)
-        queries.history = HistoryCoordinator(
-            hosts: { [pool] in [pool.history ?? DisabledHistory()] }, now: { clock.now })
+        let queries = QueryCoordinator(
+            hosts: { [pool] in pool.hosts }, clock: clock, catalogue: .standard,
+            history: HistoryCoordinator(
+                nodes: { [pool] in [pool.history ?? DisabledHistory()] }, now: { clock.now },
+                context: QueryContext(.job)))
         var logger = Logger(label: "weir.bench")
         // The definitions are in the shards alone, so that the router would warn of each request for one.
         logger.logLevel = .error
+        let model = NetworkMonitors(of: queries, clock: .machine, logger: logger)
+        let traffic = TrafficService(queries, model: model)
         let statistics = ServerStatistics(
-            queries: queries, events: EventLog(eventsMax: 1, flowsMax: 1), version: Weir.version, started: clock.now,
+            traffic: traffic, events: EventLog(eventsMax: 1, flowsMax: 1), version: Weir.version, started: clock.now,
             ingest: { counters.snapshot })
         router = Router(
-            BenchServer.routes(queries, statistics),
+            BenchServer.routes(traffic, model, statistics),
             access: NoAuthentication(), logger: logger)
     }
 
-    /// The routes that a benchmark can query, without the monitors of a network.
-    private static func routes(_ queries: QueryCoordinator, _ statistics: ServerStatistics) -> [Route] {
+    /// The routes that a benchmark can query.
+    private static func routes(_ traffic: TrafficService, _ model: NetworkMonitors, _ statistics: ServerStatistics)
+        -> [Route]
+    {
         let indent: Int = 1
-        let labels = LabelResolver(nil)
-        let resolver = AgentResolver(queries: queries, labels: labels)
-        var traffic = TrafficService(queries)
-        traffic.accuracy = AccuracyCache()
-        let flowResolver = FlowResolver(queries: queries, labels: labels, hosts: nil) { [] }
+        let labels = LabelResolver(model.labels)
+        let resolver = AgentResolver(traffic: traffic, labels: labels)
+        let flowResolver = FlowResolver(traffic: traffic, labels: labels, hosts: model.hosts) { [] }
         let flowQueries = HistoryFlowResolver(
-            queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic)
+            resolver: resolver, flowResolver: flowResolver, traffic: traffic)
         let configuration = PrometheusRoutes.Configuration(prefix: "sflow_", showsTypes: false)
         var routes: [Route] = RestAPI.routes(
-            queries: queries, resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent)
+            resolver: resolver, flowResolver: flowResolver, traffic: traffic, indent: indent)
         routes += ServerRoutes(statistics, indent: indent).routes
-        routes += HistoryRoutes(queries: queries, resolver: resolver, indent: indent).routes
+        routes += HistoryRoutes(traffic: traffic, resolver: resolver, indent: indent).routes
         routes +=
             HistoryFlowRoutes(
-                flowQueries: flowQueries, queries: queries, labels: labels, traffic: traffic, hosts: nil, indent: indent
+                flowQueries: flowQueries, labels: labels, traffic: traffic, hosts: model.hosts, indent: indent
             ).routes
         routes += SampleRoutes(flowQueries: flowQueries, labels: labels, traffic: traffic).routes
         routes +=
             HistoryMetricRoutes(
-                queries: queries, resolver: resolver, traffic: traffic, prometheusHistory: nil, indent: indent
+                resolver: resolver, traffic: traffic, prometheusHistory: nil, indent: indent
             ).routes
-        routes += UsageRoutes(queries: queries, resolver: resolver, traffic: traffic, indent: indent).routes
-        routes += PrometheusRoutes(queries: queries, resolver: resolver, configuration: configuration).routes
+        routes += UsageRoutes(resolver: resolver, traffic: traffic, indent: indent).routes
+        routes += PrometheusRoutes(traffic: traffic, resolver: resolver, configuration: configuration).routes
         routes += AnalyzerRoutes(statistics, prefix: configuration.prefix).routes
-        return routes + [ScrapeTargets.route(queries, indent: indent)]
+        return routes + [ScrapeTargets.route(traffic, indent: indent)]
     }
 
     func stop() { pool.stop() }

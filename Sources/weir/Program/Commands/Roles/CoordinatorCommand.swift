@@ -79,7 +79,7 @@ struct CoordinatorCommand {
         let control = try ControlPlane(
             settings,
             ControlPlane.Node(
-                hosts: { view.hosts }, historyHosts: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
+                hosts: { view.hosts }, historyNodes: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
                 ingest: { view.snapshot?.received ?? IngestCounters(allowLists: AllowLists(isListening: false)).snapshot },
                 forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] },
                 records: .cluster(store) { await late.node?.isLeading ?? false },
@@ -97,7 +97,7 @@ struct CoordinatorCommand {
         ) { _, _ in [ClusterRoutes.federated(view, indent: settings.httpJsonIndent), ClusterRoute.route(view)] }
         var leaderStreams = ClusterStreams(node: { late.node }, respond: http.respondToForwarded)
         leaderStreams.replicateWorkloads = { try await control.workloads.replicate(on: $0) }
-        leaderStreams.replicateLabels = { try await control.labels.replicate(on: $0) }
+        leaderStreams.replicateLabels = { try await control.model.labels.replicate(on: $0) }
         let streams = RouteStreams(speaker, beside: leaderStreams)
         let cluster = try ClusterPort(
             settings, role: "coordinator", streams: streams, peers: peers, logger: logger,

@@ -64,7 +64,7 @@ struct ServeCommand {
 
         let supervisor = Supervisor(clock: .machine.following(clock), isStepping: settings.replay != nil, logger: logger)
         var node = ControlPlane.Node(
-            hosts: { pool.hosts }, historyHosts: { [pool.history ?? DisabledHistory()] + (demoHistory?.hosts ?? []) },
+            hosts: { pool.hosts }, historyNodes: { [pool.history ?? DisabledHistory()] + (demoHistory?.hosts ?? []) },
             clock: clock, events: events,
             definitions: definitions, ingest: { counters.snapshot }, forwarding: { collectors.statistics },
             records: dataDirectory(settings).map(RecordBackend.directory) ?? .none, speaker: speaker,
@@ -76,7 +76,7 @@ struct ServeCommand {
         let control = try ControlPlane(settings, node, supervisor: supervisor, logger: logger)
         // The first samples need the stored workloads and labels. The jobs report errors.
         _ = try? await control.workloads.table()
-        _ = await control.labels.current()
+        _ = await control.model.labels.current()
         try await demo?.assignWorkloads(in: control.workloads)
         let http = try PublicServer(settings, control, access: access, logger: logger) { statistics, indent in
             [ClusterRoutes.single(statistics, shards: pool.shardCount, indent: indent) { await definitions.current.version }]

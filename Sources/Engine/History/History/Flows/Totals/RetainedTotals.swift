@@ -19,8 +19,15 @@ final class RetainedTotals: Sendable {
         }
     }
 
+    private struct Entry {
+        let key: Key
+        let totals: ScanTotals
+        /// nil until the next call of `removeExpired`.
+        var expiry: Duration?
+    }
+
     /// The oldest first.
-    private let entries = Mutex<[(key: Key, totals: ScanTotals)]>([])
+    private let entries = Mutex<[Entry]>([])
 
     /// For queries that were cancelled.
     private static let lifetime = Duration.seconds(10)
@@ -45,12 +52,17 @@ final class RetainedTotals: Sendable {
     func retain(_ totals: ScanTotals, as key: Key, _ context: ScanContext) {
         let bytesMax = Self.fullScansMax * CellTable.bytesMax(exporting: context.cellCountMax)
         entries.withLock { entries in
-            entries = entries.suffix(Self.entriesMax - 1) + [(key, totals)]
+            entries = entries.suffix(Self.entriesMax - 1) + [Entry(key: key, totals: totals)]
             while entries.reduce(0, { $0 + $1.totals.cells.byteCount }) > bytesMax { entries.removeFirst() }
         }
-        Task { [weak self] in
-            try? await Task.sleep(for: Self.lifetime)
-            _ = self?.take(key)
+    }
+
+    func removeExpired(at now: Duration) {
+        entries.withLock { entries in
+            for index in entries.indices where entries[index].expiry == nil {
+                entries[index].expiry = now + Self.lifetime
+            }
+            entries.removeAll { entry in entry.expiry.map { $0 <= now } == true }
         }
     }
 }
@@ -59,6 +71,7 @@ final class RetainedTotals: Sendable {
 package protocol ReaderCache: Sendable {
     /// - Returns: whether any memory was released.
     func release() -> Bool
+    func removeExpired(at now: Duration)
 }
 
 extension HistoryStore {
@@ -67,5 +80,12 @@ extension HistoryStore {
     package func releaseScanResults() -> Bool {
         let hadColumns = columnCache.removeAll()
         return retainedTotals.removeAll() || hadColumns || readerCache?.release() == true
+    }
+
+    /// Releases what no query has come back for.
+    /// - Parameter now: by a monotonic clock.
+    package func removeExpiredScanResults(at now: Duration) {
+        retainedTotals.removeExpired(at: now)
+        readerCache?.removeExpired(at: now)
     }
 }

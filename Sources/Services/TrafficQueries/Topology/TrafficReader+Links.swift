@@ -8,7 +8,7 @@ package import QueryScope
 internal import SFlow
 package import ShardEngine
 
-extension TrafficService {
+extension TrafficReader {
     private static let nodesPerBatch = 500
 
     /// In batches, because the ports of a large fabric do not fit into a coordinator's memory.

@@ -2,14 +2,14 @@
 
 internal import Synchronization
 
-package final class PlannedHost: HistoryHost {
-    private let host: any HistoryHost
+package final class PlannedSource: HistorySource {
+    private let host: any HistorySource
     let selection: Selection
     private let knownDamage: Intervals
     private let damage = Mutex((unreadable: Intervals(), partlyReadable: Intervals()))
 
     /// - Parameter knownDamage: the times that the plan lists as gaps already, but still reads.
-    init(_ host: any HistoryHost, reading selection: Selection, knownDamage: Intervals = Intervals()) {
+    init(_ host: any HistorySource, reading selection: Selection, knownDamage: Intervals = Intervals()) {
         self.host = host
         self.knownDamage = knownDamage
         self.selection = selection
@@ -17,7 +17,7 @@ package final class PlannedHost: HistoryHost {
 
     var unreadable: Intervals { damage.withLock { $0.unreadable } }
     var partlyReadable: Intervals { damage.withLock { $0.partlyReadable } }
-    package var archive: ArchiveHost? { host as? ArchiveHost }
+    package var archive: ArchiveSource? { host as? ArchiveSource }
     var gapCause: GapCause? { archive?.failure.map { GapCause(times: unreadable, reason: $0) } }
 
     package func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {

@@ -12,7 +12,7 @@ package import QueryDistribution
 internal import QueryScope
 package import ShardEngine
 
-extension TrafficService {
+extension TrafficReader {
     /// The flows that are read for each one that is listed, where the live tables and the history rank differently.
     private static let candidatesPerFlow = 10
 
@@ -28,7 +28,7 @@ extension TrafficService {
             throw QueryError(
                 "aggMode: dedup adds up rates, so a live flow's value must not have a function; query the history")
         }
-        let survey = try await countingMonitor().roles(in: CountingScope(agents: query.agents))
+        let survey = try await withCurrentFacts.roles(at: query.agents)
         var query = query
         if definition.dropped {
             query.roles = PortRoles(unlisted: .edge)
@@ -53,7 +53,8 @@ extension TrafficService {
         guard definition.pathDependence != .addedOnPath, definition.groupedByRequiredDefault == nil else {
             return false
         }
-        return try await matchingRules(for: query, keys: separatesRows ? definition.changingKeys : []) == nil
+        return try await withCurrentFacts.matchingRules(for: query, keys: separatesRows ? definition.changingKeys : [])
+            == nil
     }
 
     /// The live tables do not know the sources and TTLs of a flow's packets, so the rates come from the history.
@@ -66,7 +67,7 @@ extension TrafficService {
         guard var live = try await queries.activeFlows(candidates, at: instant) else { return nil }
         var recent: HistoryFlowsQuery = recorded
         recent.count = query.keyFilter == nil ? candidates.maxFlows : HistoryFlowsQuery.countMax
-        let counted = try await self.flows(recent, separatesRows: separatesRows) { [$0] }[0].result
+        let counted = try await withCurrentFacts.flows(recent, separatesRows: separatesRows) { [$0] }[0].result
         let byKey = Dictionary(live.flows.map { (live.keyText($0), $0) }) { first, _ in first }
         let flows = counted.flows.compactMap { flow -> ActiveFlowAnswer? in
             guard let rate = flow.rate, rate >= query.minValue, let range = flow.range, flow.total != 0 else {

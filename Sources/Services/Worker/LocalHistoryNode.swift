@@ -15,7 +15,7 @@ internal import Supervision
 internal import Synchronization
 internal import Workloads
 
-package final class LocalHistoryHost: HistoryHost {
+package final class LocalHistoryNode: HistoryNode {
     package let service: HistoryService
     private let executors: [ShardExecutor]
     private let workloads: CurrentWorkloads
@@ -48,7 +48,9 @@ package final class LocalHistoryHost: HistoryHost {
         current.withLock { $0.environment = environment }
     }
 
-    package func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+    package func respond<Request: HistoryRequest>(to request: Request, as queryClass: QueryClass) async throws
+        -> Request.Response
+    {
         // Deferred datagrams are not recorded yet.
         for executor in executors {
             await executor.run { _ in }
@@ -57,30 +59,35 @@ package final class LocalHistoryHost: HistoryHost {
         if let agents = request.namedAgents { await updateNames(of: agents) }
         // A scan that stalls is abandoned.
         RequestProgress.current?.assume()
-        return try await scan(service.store, for: request)
+        return try await scan(service.store, for: request, as: queryClass)
     }
 
     /// A host for a history that is no longer being recorded. It uses this one's threads and live state.
-    package func host(ofEnded store: HistoryStore) -> any HistoryHost { EndedHistory(store: store, live: self) }
+    package func host(ofEnded store: HistoryStore) -> any HistoryNode { EndedHistory(store: store, live: self) }
 
-    private struct EndedHistory: HistoryHost {
+    private struct EndedHistory: HistoryNode {
         let store: HistoryStore
-        let live: LocalHistoryHost
+        let live: LocalHistoryNode
 
-        func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-            try await live.scan(store, for: request)
+        func respond<Request: HistoryRequest>(to request: Request, as queryClass: QueryClass) async throws
+            -> Request.Response
+        {
+            try await live.scan(store, for: request, as: queryClass)
         }
     }
 
-    private func scan<Request: HistoryRequest>(_ store: HistoryStore, for request: Request) async throws
+    private func scan<Request: HistoryRequest>(_ store: HistoryStore, for request: Request, as queryClass: QueryClass)
+        async throws
         -> Request.Response
     {
-        do { return try await runScan(of: store, for: request) } catch let error as AbandonedScan {
+        do { return try await runScan(of: store, for: request, as: queryClass) } catch let error as AbandonedScan {
             throw HostUnavailable(host: "the history", why: error.reason)
         }
     }
 
-    private func runScan<Request: HistoryRequest>(of store: HistoryStore, for request: Request) async throws
+    private func runScan<Request: HistoryRequest>(
+        of store: HistoryStore, for request: Request, as queryClass: QueryClass
+    ) async throws
         -> Request.Response
     {
         let current = current.withLock { $0 }
@@ -92,7 +99,7 @@ package final class LocalHistoryHost: HistoryHost {
             work()
             meter?.addScan(onThisThreadSince: start)
         }
-        return try await service.scans.run(needsMemory: Request.needsMemory) { isCancelled in
+        return try await service.scans.run(as: queryClass, needsMemory: Request.needsMemory) { isCancelled in
             let start = CPUMeter.threadNanoseconds()
             defer { meter?.addScan(onThisThreadSince: start) }
             return try request.respond(
@@ -130,10 +137,10 @@ package final class LocalHistoryHost: HistoryHost {
                     shard.addresses(among: listed).map { (shard: index, address: $0) }
                 }
             }
-            for start in stride(from: 0, to: agents.count, by: LocalHistoryHost.agentsPerJob) {
+            for start in stride(from: 0, to: agents.count, by: LocalHistoryNode.agentsPerJob) {
                 // On the executor, so that an older profile never replaces one that the shard has recorded.
                 await executor.run { [store = service.store] shards in
-                    for (index, address) in agents[start...].prefix(LocalHistoryHost.agentsPerJob) {
+                    for (index, address) in agents[start...].prefix(LocalHistoryNode.agentsPerJob) {
                         guard let agent = shards[index].agents[address], agent.statistics.datagrams >= datagramsMin
                         else { continue }
                         let view = AgentView(agent, at: Instant(nanoseconds: agent.lastArrival), of: shards[index])

@@ -9,7 +9,7 @@ internal import Synchronization
 internal import Transport
 internal import Wire
 
-final class RemoteHistoryHost: HistoryHost {
+final class RemoteHistoryNode: HistoryNode {
     /// After a timeout, only one request at a time waits for a sign of life from the worker. Otherwise all queries
     /// would, and fill their slots, although replicas can respond.
     private enum Responsiveness { case responsive, silent, beingProbed }
@@ -28,11 +28,13 @@ final class RemoteHistoryHost: HistoryHost {
 
     var nodeName: String? { name }
 
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
+    func respond<Request: HistoryRequest>(to request: Request, as queryClass: QueryClass) async throws
+        -> Request.Response
+    {
         guard admitRequest() else { throw HostUnavailable(host: name, why: PeerError.deadlineExceeded.description) }
         let answer: Answer<HistoryReply<Request.Response>>?
         do throws(PeerError) {
-            let message = AnyHistoryRequest(request)
+            let message = AnyHistoryRequest(request, as: queryClass)
             let stream = try await client.open(ClusterPath.history, sending: message, within: Self.deadline)
             answer = try await stream.receive(within: Self.deadline) { self.noteSignOfLife() }
             stream.finish()
@@ -70,8 +72,8 @@ final class RemoteHistoryHost: HistoryHost {
 }
 
 /// A worker that has just left the map. It serves its history until it has uploaded the rest and exits.
-final class DepartingHistoryHost: HistoryHost {
-    private let host: RemoteHistoryHost
+final class DepartingHistoryNode: HistoryNode {
+    private let host: RemoteHistoryNode
     private let since = ContinuousClock.now
     /// A worker that has left because it failed must not delay further queries.
     private let hasFailed = Atomic(false)
@@ -79,14 +81,16 @@ final class DepartingHistoryHost: HistoryHost {
     /// Longer than a worker waits for that upload.
     static let lifetime = Duration.seconds(20)
 
-    init(_ host: RemoteHistoryHost) { self.host = host }
+    init(_ host: RemoteHistoryNode) { self.host = host }
 
     var nodeName: String? { host.name }
     var isDeparting: Bool { true }
     var isGone: Bool { hasFailed.load(ordering: .relaxed) || since.duration(to: .now) > Self.lifetime }
 
-    func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
-        do { return try await host.respond(to: request) } catch let error as HostUnavailable {
+    func respond<Request: HistoryRequest>(to request: Request, as queryClass: QueryClass) async throws
+        -> Request.Response
+    {
+        do { return try await host.respond(to: request, as: queryClass) } catch let error as HostUnavailable {
             hasFailed.store(true, ordering: .relaxed)
             throw error
         }

@@ -10,7 +10,9 @@ internal import FlowLanguage
 package import History
 internal import Monitors
 internal import NetworkModel
+internal import QueryDistribution
 internal import QueryScope
+internal import Supervision
 
 /// What the choice between the two depends on.
 struct EndpointChoice: Hashable, Sendable {
@@ -18,10 +20,10 @@ struct EndpointChoice: Hashable, Sendable {
     let agents: AgentSelector
     let window: Range<Int64>
     let definitionsVersion: UInt64
-    let usesPastFacts: Bool
+    let usesDatedFacts: Bool
 }
 
-extension TrafficService {
+extension TrafficReader {
     /// A short interval has too few samples to choose, so it is widened to such units. Unit: nanoseconds.
     private static let choiceUnit: Int64 = 600_000_000_000
 
@@ -48,7 +50,7 @@ extension TrafficService {
     }
 
     private func unobservedExit(of selection: EndpointFilter, at agents: AgentSelector) async -> NetworkLocation? {
-        guard let survey = await fabric?.report.survey else { return nil }
+        let survey = await fabric.report.survey
         let port: SwitchPort? = survey.unobservedOutput {
             agents.mayInclude($0.agent) && selection.selectsExit($0.ifIndex, of: $0.agent)
         }
@@ -63,19 +65,19 @@ extension TrafficService {
         let interval: Range<Int64> = query.interval.clamped(to: 0..<historyTimeMax)
         let window: Range<Int64> =
             max(0, interval.lowerBound / unit - 1) * unit..<(interval.upperBound / unit + 2) * unit
-        func total(where filter: SampleFilter) async throws -> HistoryFlows {
+        @Sendable func total(where filter: SampleFilter) async throws -> HistoryFlows {
             var probe = HistoryFlowsQuery(FlowDefinition(where: filter), agents: query.agents, interval: window)
             probe.definition.isFilterDecidedAtEntry = filter == usual
             probe.mode = .dedup
             probe.isProbe = true
             probe.allowsSummaries = true
-            return try await flows(probe).result
+            return try await ignoringGaps.flows(probe).result
         }
         let choice = EndpointChoice(
             filter: usual, agents: query.agents, window: window, definitionsVersion: definitions().version,
-            usesPastFacts: HistoryCoordinator.pastFacts != nil)
-        return try await (accuracy?.endpointChoices ?? RecentResults()).result(for: choice) {
-            try await total(where: other).clearlyExceeds(total(where: usual))
+            usesDatedFacts: queries.context.facts != nil)
+        return try await service.endpointChoices.result(for: choice) {
+            (try await total(where: other).clearlyExceeds(total(where: usual)), TrafficService.checkReuse)
         }
     }
 }

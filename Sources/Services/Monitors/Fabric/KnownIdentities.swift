@@ -1,13 +1,31 @@
-// The former addresses and ifIndexes of switches on a coordinator that does not lead, and so has no inventory.
+// The former addresses and ifIndexes of switches. The leader publishes those of its inventory; a coordinator that does
+// not lead reads them from the store.
 
-internal import AgentCoverage
+package import AgentCoverage
 internal import Bytes
 internal import Clocks
 internal import FabricHealth
+internal import History
 internal import JSON
-internal import Logging
-internal import RecordStorage
+package import Logging
+package import RecordStorage
 internal import Supervision
+internal import Synchronization
+
+package final class KnownIdentities: IdentitySource {
+    /// Every query of the history needs them, and must not wait for a poll. nil without the inventory.
+    private let published: Mutex<IdentityHistory?> = Mutex(nil)
+    private let stored: StoredIdentities
+
+    package init(in backend: RecordBackend, logger: Logger) { stored = StoredIdentities(in: backend, logger: logger) }
+
+    func publish(_ identities: IdentityHistory?) { published.withLock { $0 = identities } }
+
+    package func identities() async -> IdentityHistory {
+        if let own = published.withLock({ $0 }) { return own }
+        return await stored.current(on: .machine)
+    }
+}
 
 actor StoredIdentities {
     private let backend: RecordBackend

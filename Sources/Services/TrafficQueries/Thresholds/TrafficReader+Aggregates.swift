@@ -16,7 +16,7 @@ package import QueryScope
 internal import ShardEngine
 internal import Supervision
 
-extension TrafficService {
+extension TrafficReader {
     /// nil if no data source has the metric.
     func aggregates(of threshold: ThresholdDefinition, at instant: Instant) async throws -> ThresholdReading? {
         guard let aggregation = threshold.aggregation else { return nil }
@@ -83,7 +83,7 @@ extension TrafficService {
         recent.isExact = !query.mode.isAdditive
         let result: HistoryFlows
         do {
-            result = try await flows(recent).result
+            result = try await withCurrentFacts.flows(recent).result
         } catch {
             throw failure("\(error)")
         }
@@ -97,14 +97,14 @@ extension TrafficService {
 
     /// Rates decay while Weir receives no datagrams, and take a while to recover.
     private func followsOutage(flow: String, at instant: Instant) async -> Bool {
-        guard let since = await fabric?.report.liveness.listeningSince else { return false }
+        let since = await fabric.report.liveness.listeningSince
         let seconds = Smoothing.recoveryWindow * max(1, definitions().flows[flow]?.t ?? 0)
         return since > instant.nanoseconds - Int64(1e9 * seconds)
     }
 
     /// Then their flows are unknown, not zero.
     private func areSilent(_ agents: AgentSelector) async -> Bool {
-        guard let report = await fabric?.report else { return false }
+        let report = await fabric.report
         let known = report.liveness.inventory.switches.keys.filter(agents.mayInclude)
         return !known.isEmpty && !known.contains { report.liveness.isReporting($0, at: report.time) }
     }
@@ -115,7 +115,7 @@ extension TrafficService {
         let agents = listed.map { AgentSelector.listed(addresses: $0, names: []) } ?? .all
         let selector = Definition(threshold).labelSelector
         guard !selector.isEmpty else { return agents }
-        guard let snapshot = labels?.latest else { return nil }
+        guard let snapshot = labels.latest else { return nil }
         guard let ports = LabelScope(selector, in: snapshot.table).ports, !ports.isEmpty else { return nil }
         return agents.restricted(to: PortRestriction(ports: ports))
     }

@@ -28,7 +28,7 @@ package struct TrafficResult: Sendable {
     }
 }
 
-extension TrafficService {
+extension TrafficReader {
     package func flows(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
         try await flows(query, variants: { [$0] })[0]
     }
@@ -50,9 +50,7 @@ extension TrafficService {
         export: SampleExport, total: TrafficResult
     ) {
         let baseline = try await history.downsamplingBaseline(for: query)
-        let total = try await QueryClass.$current.withValue(.download) {
-            try await flows(history.endingNow(query), variants: { [$0.totalOfSamples] })[0]
-        }
+        let total = try await downloading.flows(history.endingNow(query), variants: { [$0.totalOfSamples] })[0]
         var counted = total.counted
         counted.definition = query.definition
         counted.definition.traits = try await traits(for: [query.definition], in: query.interval)
@@ -108,45 +106,11 @@ extension TrafficService {
 
     /// They also apply to live flows.
     package func samplingCaveats(at agents: AgentSelector, before end: Int64 = .max) -> [Caveat] {
-        fabric?.hasSamplingMismatch(at: agents, before: end) == true ? [.samplingMismatch] : []
+        fabric.hasSamplingMismatch(at: agents, before: end) ? [.samplingMismatch] : []
     }
 
     func missingOutputs(at selected: AgentSelector) async -> [Caveat] {
-        let agents = await fabric?.report.survey.switchesWithoutOutputs.filter(selected.mayInclude) ?? []
+        let agents = await fabric.report.survey.switchesWithoutOutputs.filter(selected.mayInclude)
         return agents.isEmpty ? [] : [.missingOutputs(agents)]
-    }
-
-    func withCountingRules(_ query: HistoryFlowsQuery) async throws -> HistoryFlowsQuery {
-        guard query.mode == .dedup else { return query }
-        var query = query
-        // A packet is dropped only once, so the sum counts it once.
-        guard !query.definition.dropped else {
-            query.schedule = CountingSchedule(always: .countingAll)
-            return query
-        }
-        let counting = try countingMonitor()
-        let scope = CountingScope(agents: query.agents, source: query.source)
-        query.schedule = try await counting.schedule(
-            for: scope, in: query.interval, mayBeStale: query.refreshableWithDefinitions != nil && !query.isExact)
-        if query.source == nil { query.unsampled = try await unsampledTraffic(of: query, counting) }
-        return query
-    }
-
-    /// All that counters show and samples lack; nil if there is nothing.
-    private func unsampledTraffic(of query: HistoryFlowsQuery, _ counting: CountingMonitor) async throws
-        -> UnsampledTraffic?
-    {
-        let atPolledPorts = try await counting.unsampledTraffic(among: query.agents, in: query.interval)
-        let end = min(query.interval.upperBound, queries.now.nanoseconds)
-        guard let graph = await fabric?.report.survey.graph,
-            let check = BalanceCheck(of: query.agents, until: end, in: graph, history)
-        else { return atPolledPorts }
-        let balances = accuracy?.balances ?? RecentResults()
-        // If the history cannot be read, the query itself reports that.
-        let imbalances = try? await balances.result(for: check.subject) { try await check.imbalances() }
-        guard let imbalances, !imbalances.isEmpty else { return atPolledPorts }
-        var all = atPolledPorts ?? UnsampledTraffic()
-        all.imbalances = imbalances
-        return all
     }
 }

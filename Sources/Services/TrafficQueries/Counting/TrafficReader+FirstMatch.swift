@@ -9,7 +9,7 @@ internal import Labels
 internal import PacketCounting
 internal import QueryScope
 
-extension TrafficService {
+extension TrafficReader {
     /// A port with so many matching samples has no earlier one that lacks them by chance.
     private static let conclusiveSamples = 20
     private static let matchingPortsMax = 64_000

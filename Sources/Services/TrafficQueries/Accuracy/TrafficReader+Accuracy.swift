@@ -2,7 +2,6 @@
 
 internal import AgentRecords
 package import BGP
-internal import BGPSpeaker
 package import Billing
 internal import Bytes
 internal import Definitions
@@ -17,6 +16,8 @@ package import Queries
 internal import QueryDistribution
 package import QueryScope
 internal import ShardEngine
+internal import Workloads
+internal import WorkloadService
 
 enum AccuracyCheck: Hashable {
     case lagOverlap(LAGOverlapQuery)
@@ -31,16 +32,7 @@ enum AccuracyCheck: Hashable {
     }
 }
 
-/// The results of the expensive checks, which all requests share.
-package struct AccuracyCache: Sendable {
-    fileprivate let checks = CachedChecks<AccuracyCheck, Bool>()
-    let balances = RecentResults<BalanceCheck.Subject, [UnsampledTraffic.Imbalance]>()
-    let endpointChoices = RecentResults<EndpointChoice, Bool>()
-
-    package init() {}
-}
-
-extension TrafficService {
+extension TrafficReader {
     package func caveats(of query: MetricQuery) async -> [Caveat] {
         var found = await caveats(ofFlowsAmong: query.terms.map(\.reference.metric.name), at: query.agents)
         let sums = query.terms.filter { $0.statistic == .sum && $0.reference.source == nil }
@@ -119,39 +111,39 @@ extension TrafficService {
         let readsRoutes = !definition.inputs.isDisjoint(with: [.bgpAttributes, .routePrefixes])
         var found = readsRoutes ? await staleRoutes() : []
         // Sequence numbers do not show every copy from a forwarding loop.
-        if hasForwardingLoop() { found.append(.forwardingLoop) }
-        guard hasWorkloads(), definition.inputs.contains(.workloads) else { return found }
-        let isShared = await accuracy?.checks.result(for: check) { hasSharedHost(interval) }
-        if isShared == true { found.append(.sharedHost) }
+        if service.hasForwardingLoop() { found.append(.forwardingLoop) }
+        let workloads: CurrentWorkloads = service.model.workloads
+        guard workloads.table.count > 0, definition.inputs.contains(.workloads) else { return found }
+        let isShared = await service.checks.holds(check) { workloads.table.hasSharedHost(in: interval) }
+        if isShared { found.append(.sharedHost) }
         return found
     }
 
     private func lagOverlap(_ query: LAGOverlapQuery) async -> [Caveat] {
-        let hasOverlap = await accuracy?.checks.result(for: .lagOverlap(query)) {
-            try await queries.gather(query, at: queries.now)
+        let hasOverlap = await service.checks.holds(.lagOverlap(query)) {
+            try await queries.shared.gather(query, at: queries.now)
         }
-        return hasOverlap == true ? [.lagOverlap] : []
+        return hasOverlap ? [.lagOverlap] : []
     }
 
     func partialTopology() async -> [Caveat] {
         let topology = definitions().topology
-        guard !topology.isEmpty, let counting, let fabric else { return [] }
-        let isPartial = await accuracy?.checks.result(for: .partialTopology(version: topology.version)) {
+        guard !topology.isEmpty else { return [] }
+        let isPartial = await service.checks.holds(.partialTopology(version: topology.version)) {
             // A warning is no reason for a standby coordinator to survey the fabric.
             let survey = await fabric.report.survey
             guard survey.portCount > 0 else { return false }
-            return try await TopologyCoverage(configured: counting.roles(), survey).warning != nil
+            return try await TopologyCoverage(configured: roles(), survey).warning != nil
         }
-        return isPartial == true ? [.partialTopology] : []
+        return isPartial ? [.partialTopology] : []
     }
 
     func staleRoutes() async -> [Caveat] {
-        guard let speaker else { return [] }
         let set = definitions()
         let sources = set.names(of: .source).compactMap { set.sources[$0] }
         var found: [Caveat] = []
         for name in Set(sources.flatMap { [$0.neighbor, $0.neighbor6] }.map(set.neighborName)).ordered() {
-            found += caveats(ofNeighbor: name, await speaker.status(of: name))
+            found += caveats(ofNeighbor: name, await service.neighborStatus(name))
         }
         return found
     }

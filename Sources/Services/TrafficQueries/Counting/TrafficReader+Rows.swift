@@ -8,7 +8,7 @@ package import History
 internal import Monitors
 internal import PacketCounting
 
-extension TrafficService {
+extension TrafficReader {
     typealias FlowRunner = (HistoryFlowsQuery) async throws -> [TrafficResult]
 
     /// - Parameters:
@@ -74,9 +74,8 @@ extension TrafficService {
     func matchingRules(for query: HistoryFlowsQuery, keys: [ChangingKey]) async throws -> MatchingRules? {
         guard query.mode == .dedup, !query.definition.dropped else { return nil }
         guard !keys.isEmpty || query.definition.hasChangingFilter else { return nil }
-        let counting: CountingMonitor = try countingMonitor()
-        let rules: MatchingRules = try await counting.matchingRules.rules(
-            for: CountingMatch(query, keys: keys), in: query.interval, counting)
+        let rules: MatchingRules = try await service.matchingInference.rules(
+            for: CountingMatch(query, keys: keys), in: query.interval, queries)
         return rules.isEmpty ? nil : rules
     }
 }

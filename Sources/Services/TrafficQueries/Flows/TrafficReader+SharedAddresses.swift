@@ -7,16 +7,16 @@ internal import History
 internal import Labels
 internal import Monitors
 
-extension TrafficService {
+extension TrafficReader {
     /// Separating hosts reads a further column, so networks without shared addresses are spared it.
     func separatesSharedAddresses(during interval: Range<Int64>) async -> Bool {
-        let table = await labels?.table(withSharedAddressesDuring: interval)
+        let table = await labels.table(withSharedAddressesDuring: interval)
         return table?.sharedAddresses.isEmpty == false
     }
 
     /// - Parameter keys: those that a response lists.
     func sharedAddressCaveats(in keys: [String], of query: HistoryFlowsQuery) async -> [Caveat] {
-        let table = await labels?.table(withSharedAddressesDuring: query.interval)
+        let table = await labels.table(withSharedAddressesDuring: query.interval)
         let address = table?.mergedAddress(in: keys, of: query.definition)
         return address.map { [.sharedAddress(example: $0)] } ?? []
     }

@@ -6,7 +6,7 @@ internal import QueryDistribution
 internal import QueryScope
 package import ShardEngine
 
-extension TrafficService {
+extension TrafficReader {
     /// The shards have these without the history, for sFlow-RT's topology functions.
     package func edgeObservations(of address: HostAddress, count: Int) async throws -> [HostObservation] {
         let query = HostQuery(agents: .topology, address: address, hostsMax: count)

@@ -9,11 +9,11 @@ internal import Monitors
 internal import QueryScope
 internal import SFlow
 
-extension TrafficService {
+extension TrafficReader {
     /// What a port leads to rarely changes, so the roles of the last minutes also serve for the past. Empty if they
     /// are not available.
     func portSides(at agents: Set<IPAddress>) async -> [SwitchPort: PortSide] {
-        guard let roles = try? await counting?.roles() else { return [:] }
+        guard let roles = try? await roles() else { return [:] }
         var sides: [SwitchPort: PortSide] = [:]
         for point in roles.points where point.id.source.isInterface && agents.contains(point.id.agent) {
             let port = SwitchPort(point.id.agent, point.id.source.index)

@@ -11,7 +11,7 @@ internal import Monitors
 package import Queries
 internal import QueryScope
 
-extension TrafficService {
+extension TrafficReader {
     package func countingLAGsOnce(_ query: MetricQuery, selectedBy selector: LabelSelector) -> MetricQuery {
         let hasOnlySums = query.terms.allSatisfy { $0.statistic == .sum && isCounterOfAllPorts($0.reference) }
         guard hasOnlySums, query.filter == .none else { return query }
@@ -35,7 +35,7 @@ extension TrafficService {
 
     /// The members also have the traffic from before they were bundled.
     private func withoutLAGs(_ agents: AgentSelector, _ selector: LabelSelector) -> AgentSelector {
-        guard let table = labels?.latest?.table, let ports = LabelScope(selector, in: table).ports else {
+        guard let table = labels.latest?.table, let ports = LabelScope(selector, in: table).ports else {
             return agents
         }
         var distinct = ports

@@ -10,7 +10,7 @@ internal import QueryDistribution
 internal import QueryScope
 internal import ShardEngine
 
-extension TrafficService {
+extension TrafficReader {
     /// Each one takes up to two queries.
     private static let correctedAgentsMax: Int = 8
     /// A longer interval keeps its polls. Its steps average several cycles, and longer windows would hide real peaks.
@@ -19,7 +19,8 @@ extension TrafficService {
 
     /// Changes only the series of ports whose counters are cached now. A query that fails leaves them as they are.
     package func correctCachedCounters(in result: inout HistoryMetrics, of query: HistoryMetricsQuery) async {
-        guard !query.isExact, let survey = await fabric?.report.survey else { return }
+        guard !query.isExact else { return }
+        let survey = await fabric.report.survey
         var suspects: [IPAddress: [Int]] = [:]
         for (index, series) in result.series.enumerated() {
             guard let port = series.port, let end = survey.inventory.endpoint(port.agent, port.ifIndex) else {
