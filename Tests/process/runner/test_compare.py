@@ -61,6 +61,7 @@ def test_what_counts_as_a_difference():
     check("not that of the process", not differs("/analyzer/json", '\n "uptime": 1', '\n "uptime": 2'))
     check("the limit of the history", differs("/history/json", '"bytesMax": 1', '"bytesMax": 2'))
     check("not its memory in use", not differs("/history/json", '"bytes": 1', '"bytes": 2'))
+    check("nor its disk in use", not differs("/history/json", '"diskBytes": 1', '"diskBytes": 2'))
     summary = "ntp flood to 192.0.2.7: 304k packets/s, 1.18Gb/s (sampling error 12 %); mitigation: none"
     check("the target of an attack", differs("/incidents/json", summary, summary.replace("2.7", "2.8")))
     check("not its rate", not differs("/incidents/json", summary, summary.replace("304k", "303k")))

@@ -23,8 +23,8 @@ PROCESS_TEXT = {
     "/prometheus/analyzer/txt": _ANALYZER_SERIES,
     "/app/prometheus/scripts/export.js/analyzer/txt": _ANALYZER_SERIES,
     "/scripts/json": r'"(cpuMs|memoryBytes)": \d+',
-    # The end of a pin varies by some milliseconds between runs, and the memory in use with background work.
-    "/history/json": r'(?s)"pins": \[.*?\]|"bytes": \d+',
+    # The end of a pin varies by some milliseconds between runs, and the memory and disk in use with background work.
+    "/history/json": r'(?s)"pins": \[.*?\]|"(bytes|diskBytes)": \d+',
 }
 # The rows of these exports are only roughly in order of time.
 UNORDERED_PATHS = "/history/samples/"
