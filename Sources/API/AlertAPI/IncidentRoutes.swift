@@ -67,7 +67,8 @@ package struct IncidentRoutes: Sendable {
                 changes within it, both \
                 with the latest first. `durable` is false if nothing survives a restart. `complete` is false until the \
                 stored \
-                incidents are loaded, and while some are damaged. `count` includes the incidents beyond `maxIncidents`.
+                incidents are loaded, and while some are damaged. `count` includes the incidents beyond `maxIncidents`. \
+                A link or a switch that is no longer down has `endedSummary`, in the past tense.
                 """,
             queryParameters: [
                 Route.Parameter("from", "Start of the interval; by default 24 hours before its end.", example: "-7d"),

@@ -1,5 +1,6 @@
 // Dangerous settings and definitions, and expiring certificates, for the log, the console and `weir doctor`.
 
+internal import APISupport
 package import ClusterLeadership
 package import Definitions
 package import HTTPRouter
@@ -7,6 +8,7 @@ package import Ingest
 internal import JSON
 package import Logging
 internal import Membership
+internal import ResponseCodes
 package import Supervision
 internal import Synchronization
 package import Transport
@@ -40,8 +42,12 @@ package struct SecurityWarnings: Sendable {
         ]
     }
 
-    private var current: [String] {
-        unpromotedCopy + suspendedMitigation + (cluster?.secretWarnings ?? []) + expiringCertificates
+    private var current: [ResponseWarning] {
+        let texts: KeyValuePairs<WarningCode, [String]> = [
+            .unpromotedCopy: unpromotedCopy, .mitigationSuspended: suspendedMitigation,
+            .unprotectedSecrets: cluster?.secretWarnings ?? [], .certificateExpiry: expiringCertificates,
+        ]
+        return texts.flatMap { code, texts in texts.map { ResponseWarning(code, $0) } }
     }
 
     private var expiringCertificates: [String] {
@@ -64,10 +70,20 @@ package struct SecurityWarnings: Sendable {
         Route(
             .get, "/warnings/json", needs: .read, group: "Security",
             summary: "List security warnings about the configuration",
-            answer: .json(schema: #"{"type":"array","items":{"type":"string"}}"#)
-        ) { _ in
-            .json(indent: indent) { json in
-                json.array { json in for text in current { json.element { $0.string(text) } } }
+            queryParameters: [
+                Route.Parameter("codes", "true lists objects with `code` and `text` instead of texts.", example: "true")
+            ],
+            answer: .json(schema: #"{"type":"array","items":{"oneOf":[{"type":"string"},{"type":"object"}]}}"#)
+        ) { request in
+            let hasCodes = try request.isSet("codes")
+            return .json(indent: indent) { json in
+                json.array { json in
+                    for warning in current {
+                        var object = warning.json
+                        object.set("text", .string(warning.text))
+                        json.element { hasCodes ? $0.value(.object(object)) : $0.string(warning.text) }
+                    }
+                }
             }
         }
     }
@@ -77,7 +93,7 @@ package struct SecurityWarnings: Sendable {
         let logged = Mutex<[String]>([])
         return Job("security-warnings", every: .seconds(1)) { _ in
             logged.withLock { logged in
-                let warnings = current
+                let warnings = current.map(\.text)
                 for warning in warnings where !logged.contains(warning) { logger.warning("\(warning)") }
                 logged = warnings
             }

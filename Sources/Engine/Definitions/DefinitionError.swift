@@ -1,5 +1,6 @@
 // Why a definition is refused, in words for the person who wrote it.
 
+package import FlowLanguage
 internal import JSON
 
 /// Why a definition is refused. The whole text is meant for the person who wrote the definition.
@@ -28,6 +29,8 @@ package struct DefinitionError: Error, Hashable, Sendable, CustomStringConvertib
     package private(set) var place: String
     /// The expected value, or what to do instead.
     package let message: String
+    /// The cause, if that is in the keys, the value or the filter of a flow.
+    package internal(set) var expressionError: FlowSyntaxError?
 
     package init(_ reason: Reason, at place: String, _ message: String) {
         self.reason = reason

@@ -113,6 +113,7 @@ extension FlowDefinition: DefinitionValue {
 extension DefinitionError {
     fileprivate init(_ error: FlowSyntaxError) {
         self.init(.badValue, at: "\(error.part.rawValue), character \(error.position)", error.message)
+        expressionError = error
     }
 }
 

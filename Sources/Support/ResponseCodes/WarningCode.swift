@@ -44,6 +44,7 @@ package enum WarningCode: String, ResponseCode {
     case missingPayload = "missing_payload"
     case missingPorts = "missing_ports"
     case missingDatabase = "missing_database"
+    case missingWorkerDatabase = "missing_worker_database"
     case missingFacts = "missing_facts"
     case currentFacts = "current_facts"
     case missingIncidents = "missing_incidents"
@@ -93,6 +94,7 @@ package enum WarningCode: String, ResponseCode {
     // Usage
     case missingPercentiles = "missing_percentiles"
     case incompleteSum = "incomplete_sum"
+    case lowCounterCoverage = "low_counter_coverage"
     case lowVolumeCoverage = "low_volume_coverage"
     case lowPercentileCoverage = "low_percentile_coverage"
     case impossibleRate = "impossible_rate"
@@ -118,9 +120,10 @@ package enum WarningCode: String, ResponseCode {
         case .ruleFailed, .ruleMatchesNothing: ["rule"]
         case .ruleChangesPast: ["rule", "label"]
         case .unmatchedPorts: ["node", "port"]
-        case .lostSamples, .lowVolumeCoverage, .lowPercentileCoverage: ["share"]
+        case .lostSamples, .lowCounterCoverage, .lowVolumeCoverage, .lowPercentileCoverage: ["share"]
         case .gaps: ["count"]
-        case .missingDatabase: ["database", "worker"]
+        case .missingDatabase: ["database"]
+        case .missingWorkerDatabase: ["database", "worker"]
         case .missingLocations: ["incident"]
         case .unknownThresholdState: ["threshold"]
         case .staleRoutes: ["neighbor"]

@@ -1,5 +1,21 @@
 // Findings about the sFlow allow lists and about access to the API.
 
+internal import JSON
+internal import ResponseCodes
+
+/// An element of `/warnings/json?codes=true`.
+struct ServerWarning: Sendable {
+    /// nil if the server is of an earlier release, which sends only texts, or of a later one.
+    let code: WarningCode?
+    let text: String
+
+    init?(_ json: JSONValue) {
+        guard let text = json["text"]?.text ?? json.text else { return nil }
+        self.text = harmless(text, lengthMax: 400)
+        code = json["code"]?.text.flatMap(WarningCode.init(rawValue:))
+    }
+}
+
 extension ServerJudgement {
     package static func securityFindings(before: ServerLook, now: ServerLook) -> [Finding] {
         let lists = [
@@ -20,14 +36,15 @@ extension ServerJudgement {
                     "If these are your devices, add them to \(option) and restart the process that receives sFlow. "
                     + "Otherwise block them in a firewall.")
         }
-        return rejections + now.warnings.map(finding(ofWarning:))
+        return rejections + now.warnings.map(finding(of:))
     }
 
     /// A real recovery that stays silent misses every incident.
-    private static func finding(ofWarning text: String) -> Finding {
-        text.hasSuffix("`weir promote`.")
-            ? .fault(text, advice: "During a restore drill this is intended. See the backup page of the manual.")
-            : .hint(text, advice: "See the security page of the manual.")
+    private static func finding(of warning: ServerWarning) -> Finding {
+        warning.code == .unpromotedCopy
+            ? .fault(
+                warning.text, advice: "During a restore drill this is intended. See the backup page of the manual.")
+            : .hint(warning.text, advice: "See the security page of the manual.")
     }
 }
 

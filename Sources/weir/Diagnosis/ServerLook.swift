@@ -59,7 +59,7 @@ package struct ServerLook: Sendable {
     private var silentAgents: Set<String>?
     package var unlisted = UnlistedAgents()
     var rejected: [Rejected] = []
-    var warnings: [String] = []
+    var warnings: [ServerWarning] = []
     var lastingWarnings: [LastingWarning] = []
     var jobs: JSONValue?
     var forwarding: [JSONValue] = []
@@ -107,7 +107,7 @@ package struct ServerLook: Sendable {
         }
         jobs = analyzer["jobs"]
         forwarding = analyzer["forwarding"]?.list ?? []
-        self.warnings = (warnings?.list ?? []).compactMap { $0.text.map { harmless($0, lengthMax: 400) } }
+        self.warnings = (warnings?.list ?? []).compactMap(ServerWarning.init)
         guard let cluster else { return }
         role = harmless(cluster["role"]?.text ?? "")
         leader = harmless(cluster["leader"]?.text ?? "")

@@ -2,29 +2,11 @@
 // lack traffic.
 
 package import JSON
+internal import ResponseCodes
 
 /// An element of the member `sampling.warnings` of `/setup/json`.
 struct LastingWarning: Sendable {
-    enum Kind: String {
-        case lostSamples = "lost_samples"
-        case unsampledSwitches = "unsampled_switches"
-        case unsampledPorts = "unsampled_ports"
-        case unsampledInput = "unsampled_input"
-        case unsampledOutput = "unsampled_output"
-        case samplingMismatch = "sampling_mismatch"
-        case missingOutputs = "missing_outputs"
-        case unknownRoles = "unknown_roles"
-        case repeatedPackets = "repeated_packets"
-        case translatedPackets = "translated_packets"
-        case partialTopology = "partial_topology"
-        case staleRoutes = "stale_routes"
-
-        var lacksTraffic: Bool {
-            [.lostSamples, .unsampledSwitches, .unsampledPorts, .unsampledInput, .unsampledOutput].contains(self)
-        }
-    }
-
-    let kind: Kind
+    let kind: WarningCode
     /// Empty for a warning about the entire network.
     let agents: [String]
     /// A port, or a BGP neighbor.
@@ -32,10 +14,16 @@ struct LastingWarning: Sendable {
 
     /// nil for a kind of a later release.
     init?(_ json: JSONValue) {
-        guard let kind = json["kind"]?.text.flatMap(Kind.init) else { return nil }
+        guard let kind = json["kind"]?.text.flatMap(WarningCode.init(rawValue:)) else { return nil }
         self.kind = kind
         agents = (json["agents"]?.list ?? []).compactMap { $0.text.map(harmless) }
         example = harmless(json["example"]?.text ?? "")
+    }
+}
+
+extension WarningCode {
+    fileprivate var lacksTraffic: Bool {
+        [.lostSamples, .unsampledSwitches, .unsampledPorts, .unsampledInput, .unsampledOutput].contains(self)
     }
 }
 
@@ -68,12 +56,13 @@ package enum WarningDiagnosis {
         }
     }
 
-    private static func finding(_ warning: LastingWarning, who: String) -> Finding {
-        let (what, advice) = wording(of: warning.kind, who: who, example: warning.example)
+    private static func finding(_ warning: LastingWarning, who: String) -> Finding? {
+        guard let (what, advice) = wording(of: warning.kind, who: who, example: warning.example) else { return nil }
         return Finding(weight: warning.kind.lacksTraffic ? .fault : .hint, what: what, advice: advice)
     }
 
-    private static func wording(of kind: LastingWarning.Kind, who: String, example: String) -> (String, String) {
+    /// nil for a warning that does not last.
+    private static func wording(of kind: WarningCode, who: String, example: String) -> (String, String)? {
         switch kind {
         case .lostSamples:
             (
@@ -139,6 +128,7 @@ package enum WarningDiagnosis {
                 "The BGP session with \(example) is down, so the routes in flow keys may be stale or missing.",
                 "Check the neighbor's address, ASN and password here and on the router."
             )
+        default: nil
         }
     }
 }

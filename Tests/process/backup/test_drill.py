@@ -114,6 +114,7 @@ def provoke(copy, port, receivers):
 def expect_notice(copy):
     wait_equal("the metric", lambda: is_unpromoted(copy), True, 30)
     check("the console's banner", "weir promote" in copy.get("/warnings/json").text)
+    equal("its code", [warning["code"] for warning in copy.json("/warnings/json?codes=true")], ["unpromoted_copy"])
     wait_until("the log", lambda: any("weir promote" in line for line in copy.errors))
     doctor = attempt("doctor", *at(copy))
     check("weir doctor", doctor.returncode == 1 and b"not promoted" in doctor.stdout, doctor)

@@ -56,6 +56,7 @@ def what_happened(console, down, silent):
         "[...document.querySelectorAll('canvas')].every(chart => /marked: .* was down/.test(chart.ariaLabel))",
     )
     console.click("#incidents a", "was down", leads_to="incident.html")
+    console.wait_text("#recorded-summary", "Reported as", "is down")
     console.click("#symptoms a", "was down", leads_to="port.html")
     console.wait_text("#verdict", "was down", "no problem now")
     equal(

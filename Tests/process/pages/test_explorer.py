@@ -283,8 +283,11 @@ COARSE_COUNTERS = """{
     window.fetch = async (url, options) => {
         const response = await fetchResponse(url, options);
         if (!String(url).includes('/history/metric/')) return response;
-        const warnings = ['step=900000 is finer than the data', 'summaries may omit flows with a total below 9', 'else'];
-        const headers = {warning: warnings.map(text => `299 weir "${text}"`).join(', ')};
+        const warnings = {step_too_fine: 'reworded', omitted_flows: 'reworded too', of_a_later_version: 'else'};
+        const headers = {
+            warning: Object.values(warnings).map(text => `299 weir "${text}"`).join(', '),
+            'weir-warning': Object.keys(warnings).map(code => JSON.stringify({code})).join(', '),
+        };
         return Response.json({...await response.json(), resolution: 3600000}, {headers});
     };
 }"""

@@ -25,7 +25,7 @@ def test_one_list(browser, directory):
             console.open(page)
             console.wait_text("#incidents", "is down")
             equal(f"{page} has the outage once", console.text("main").count("is down"), 1)
-        console.wait_text("#incidents tbody tr", loss.port, "did not arrive", "ended after")
+        console.wait_text("#incidents tbody tr", loss.port, "Ended: ", "do not arrive", "ended after")
         console.click("#incidents td[data-title=Location] a", row="is down", leads_to="port.html")
         console.wait_text("#verdict .bad", "No light arrives", down.port, "fibre")
         equal("all lanes are marked", console.text("#lanes .badge.bad").split("\n"), ["no light"] * 8)

@@ -33,17 +33,28 @@ extension DefinitionService {
     }
 }
 
+extension DefinitionError {
+    /// nil for the definition as a whole.
+    fileprivate var member: String? { expressionError?.part.rawValue ?? (place.isEmpty ? nil : place) }
+}
+
 extension ResponseWarning {
     /// The warning about a probable mistake in a definition that is accepted.
     package init(suspecting error: DefinitionError) {
-        self.init(.suspectDefinition, error.description, ["member": error.place.isEmpty ? nil : error.place])
+        self.init(.suspectDefinition, error.description, ["member": error.member])
     }
 }
 
 extension HTTPProblem {
     package init(refusing error: DefinitionError) {
-        let member: String? = error.place.isEmpty ? nil : error.place
-        self.init(400, error.description, code: .invalidDefinition, parameters: ["member": member])
+        if let cause = error.expressionError {
+            let parameters: CodeParameters = [
+                "member": error.member, "position": cause.position, "problem": cause.message,
+            ]
+            self.init(400, error.description, code: .invalidExpression, parameters: parameters)
+        } else {
+            self.init(400, error.description, code: .invalidDefinition, parameters: ["member": error.member])
+        }
     }
 
     /// The response to a change that was refused because it could not be stored.

@@ -309,7 +309,7 @@ private struct DefinitionResource: Sendable {
                     try current.checkLists(of: kind, named: name, listedCount: RelaxedJSON.listedCount(text))
                 }
                 let parsed = try RelaxedJSON.parse(text, sizeMax: bytesMax) { responseWarnings.add(.duplicateMember, $0) }
-            let json = kind.restForm(of: parsed)
+                let json = kind.restForm(of: parsed)
                 var warnings = kind.emptySelectors(in: json).map { DefinitionWarning($0.error, isRefusal: false) }
                 return (try Definition(kind, json: edited?.addingSecrets(to: json) ?? json, &warnings), warnings)
             }

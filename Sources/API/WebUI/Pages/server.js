@@ -9,11 +9,12 @@ export const base = new URL('..', location.href);
 const patienceMilliseconds = 15_000;
 
 export class ServerError extends Error {
-  /** `body`: the JSON of the error response, if it has any. */
-  constructor(status, message, body) {
+  /** `body`: the JSON of the error response, if it has any. `details`: the error's `code` and its parameters. */
+  constructor(status, message, body, details = /** @type {Record<string, unknown>} */ ({})) {
     super(message);
     this.status = status;
     this.body = body;
+    this.details = details;
   }
 }
 
@@ -61,7 +62,7 @@ export async function ask(path, {method = 'GET', body, signal, patience = patien
   listeners.answer({status: response.status, shards: isRecorded ? null : response.headers.get('weir-shards'), warming: Number(response.headers.get('weir-warming'))});
   onHeaders?.(response.headers);
   if (signal) recordWarnings(signal, response.headers);
-  if (!response.ok) throw refusal(text, response.status);
+  if (!response.ok) throw refusal(text, response);
   try {
     return response.status === 204 ? null : JSON.parse(text);
   } catch {
@@ -69,10 +70,10 @@ export async function ask(path, {method = 'GET', body, signal, patience = patien
   }
 }
 
-function refusal(text, status) {
+function refusal(text, {status, headers}) {
   try {
     const body = JSON.parse(text);
-    return new ServerError(status, body.error.message, body);
+    return new ServerError(status, body.error.message, body, JSON.parse(headers.get('weir-error') ?? '{}'));
   } catch {
     return new ServerError(status, `status ${status}`);
   }

@@ -115,7 +115,7 @@ extension Symptom {
 }
 
 extension AlertLocation {
-    fileprivate var text: String? {
+    var text: String? {
         guard let device = deviceName else { return nil }
         return (port ?? dataSource?.description).map { "\(device) \($0)" } ?? device
     }

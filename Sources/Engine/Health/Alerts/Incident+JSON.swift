@@ -17,7 +17,7 @@ extension Incident {
             JSONValue.object(
                 JSONObject([
                     "kind": .string(symptom.rule.kind), "severity": .string(symptom.condition.severity.rawValue),
-                    "summary": .string(symptom.summary),
+                    "summary": .string(symptom.summary), "endedSummary": symptom.endedSummary.map(JSONValue.string),
                     "state": .string(symptom.state.rawValue),
                     "start": symptom.condition.since.map(JSONValue.milliseconds),
                     "location": symptom.condition.location.json,
@@ -30,6 +30,7 @@ extension Incident {
                 "id": .string(id), "kind": .string(rule.kind), "name": .string(rule.name),
                 "severity": .string(severity.rawValue),
                 "start": .milliseconds(start), "end": end.map(JSONValue.milliseconds), "summary": .string(summary),
+                "endedSummary": endedSummary.map(JSONValue.string),
                 "location": self.symptoms[0].condition.location.json, "peer": self.symptoms[0].condition.peer?.json,
                 "state": .string(state.rawValue),
                 "object": object.json, "reopened": reopened.map(JSONValue.milliseconds),

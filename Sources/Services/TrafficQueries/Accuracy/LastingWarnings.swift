@@ -12,6 +12,7 @@ internal import Monitors
 internal import PacketCounting
 internal import QueryDistribution
 internal import QueryScope
+internal import ResponseCodes
 
 extension TrafficReader {
     /// Several polls, and short enough for a finding to end soon after its cause. Unit: nanoseconds.
@@ -36,27 +37,24 @@ extension TrafficReader {
 
     /// nil for a caveat that passes, or that has a finding of its own.
     private static func json(_ caveat: Caveat, lossy: [IPAddress], mismatched: [IPAddress]) -> JSONValue? {
-        func warning(_ kind: String, at agents: [IPAddress] = [], example: String? = nil) -> JSONValue {
+        func warning(at agents: [IPAddress] = [], example: String? = nil) -> JSONValue {
             .members([
-                "kind": .string(kind), "agents": .array(agents.prefix(listedAgentsMax).map { .string($0.description) }),
+                "kind": .string(caveat.warning.code.rawValue),
+                "agents": .array(agents.prefix(listedAgentsMax).map { .string($0.description) }),
                 "example": example.map(JSONValue.string), "text": .string(caveat.text),
             ])
         }
         switch caveat {
-        case .lostSamples: return warning("lost_samples", at: lossy)
-        case .unsampled(.switches(let agents)): return warning("unsampled_switches", at: agents)
+        case .lostSamples: return warning(at: lossy)
+        case .unsampled(.switches(let agents)): return warning(at: agents)
         case .unsampled(.ports(let agents, let port)):
-            return warning("unsampled_ports", at: agents, example: port.description)
+            return warning(at: agents, example: port.description)
         case .unsampled(.imbalance(let imbalance)):
-            let kind = imbalance.isInput ? "unsampled_input" : "unsampled_output"
-            return warning(kind, at: [imbalance.agent], example: imbalance.example.description)
-        case .samplingMismatch: return warning("sampling_mismatch", at: mismatched)
-        case .missingOutputs(let agents): return warning("missing_outputs", at: agents)
-        case .unknownRoles: return warning("unknown_roles")
-        case .repeatedPackets: return warning("repeated_packets")
-        case .translatedPackets: return warning("translated_packets")
-        case .partialTopology: return warning("partial_topology")
-        case .staleRoutes(let neighbor): return warning("stale_routes", example: neighbor)
+            return warning(at: [imbalance.agent], example: imbalance.example.description)
+        case .samplingMismatch: return warning(at: mismatched)
+        case .missingOutputs(let agents): return warning(at: agents)
+        case .unknownRoles, .repeatedPackets, .translatedPackets, .partialTopology: return warning()
+        case .staleRoutes(let neighbor): return warning(example: neighbor)
         default: return nil
         }
     }

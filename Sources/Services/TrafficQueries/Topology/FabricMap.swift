@@ -98,7 +98,10 @@ package struct FabricMap {
             "tier": table.label("tier", of: one.state.agent, port: nil).map(JSONValue.string),
             "state": .string(stateName(of: one)), "utilization": .known(one.state.utilization) ?? .null,
             "incident": incident.map {
-                .members(["id": .string($0.id), "summary": .string($0.summary), "state": .string($0.state.rawValue)])
+                .members([
+                    "id": .string($0.id), "summary": .string($0.summary), "state": .string($0.state.rawValue),
+                    "endedSummary": $0.endedSummary.map(JSONValue.string),
+                ])
             },
         ])
     }

@@ -102,7 +102,7 @@ actor SelfDiagnosis {
         guard let found, hasWorkers, let analyzer = await get("/analyzer/json") else { return nil }
         var look = ServerLook(
             agents: .null, analyzer: analyzer, cluster: await get("/cluster/json"),
-            warnings: await get("/warnings/json"))
+            warnings: await get("/warnings/json", query: "codes=true"))
         look.readSilentAgents(silent)
         var notable: [AgentSummary] = found.notable
         notable.addConfiguredNames(from: traffic.definitions().assignedNames, traffic.definitions().topology)

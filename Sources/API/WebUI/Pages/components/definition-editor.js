@@ -5,6 +5,7 @@ import { complete } from '../completion.js';
 import { segment } from '../server.js';
 import { get, send } from '../data/api.js';
 import { lookUp } from '../data/names.js';
+import { warningsIn } from '../data/warnings.js';
 import { change, confirmed } from './actions.js';
 import { nameColumn, table, viewColumn } from './columns.js';
 import { button, byId, element, formById, muted, render, sentence, verdict } from './elements.js';
@@ -42,8 +43,7 @@ export const putDefinition = (route, name, body, query = '') =>
     method: 'PUT',
     body,
     onHeaders(headers) {
-      const quoted = [...(headers.get('warning') ?? '').matchAll(/"((?:[^"\\]|\\.)*)"/g)];
-      warnings.push(...quoted.map(([, text]) => text.replace(/\\(.)/g, '$1')));
+      warnings.push(...warningsIn(headers).map(({ text }) => text));
     },
   }).then(() => noteChange(route));
 

@@ -5,7 +5,7 @@ import { name } from '../dom.js';
 import { count, counted, natural, percent } from '../format.js';
 import { get } from '../data/api.js';
 import { knownLabels } from '../data/label-values.js';
-import { withTense } from '../data/past-tense.js';
+import { withCurrentSummary } from '../data/ended-faults.js';
 import { hasScope, labelPrefix, literal, rescopedURL, scope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { incidentURL, parameter, switchURL } from '../data/urls.js';
@@ -40,7 +40,9 @@ const markOf = (one) => one.incident ? '!' : '';
 /** @param {Switch} one @param {boolean} isNamed */
 function cell(one, isNamed) {
   const load = one.utilization === null ? 'load unknown' : `busiest port at ${percent(one.utilization)}`;
-  const title = `${one.node.slice(0, 120)}: ${one.incident ? withTense(one.incident).summary.slice(0, 300) : load}`;
+  const title = `${one.node.slice(0, 120)}: ${
+    one.incident ? withCurrentSummary(one.incident).summary.slice(0, 300) : load
+  }`;
   // In a large map, the keyboard reaches the other switches by opening their card.
   const tabindex = isNamed || one.incident ? 0 : -1;
   return element(
@@ -154,7 +156,7 @@ function worstIncidents(groups) {
         'li',
         {},
         badge(state, state === 'critical' ? 'bad' : 'warn'),
-        element('a', { href: incidentURL(incident.id) }, sentence(withTense(incident).summary)),
+        element('a', { href: incidentURL(incident.id) }, sentence(withCurrentSummary(incident).summary)),
       ),
   );
 }

@@ -4,7 +4,7 @@
 import { segment } from '../server.js';
 import { get, send } from '../data/api.js';
 import { isOfJob } from '../data/incidents.js';
-import { withTense } from '../data/past-tense.js';
+import { withCurrentSummary } from '../data/ended-faults.js';
 import { literal } from '../data/scope.js';
 import { isPort } from '../data/urls.js';
 import { change, confirmed } from './actions.js';
@@ -120,7 +120,7 @@ export function showIncidentsAt(section, agent) {
     /** @type {Incident[]} */
     const relevant = (await get('incidents/json', { from: '-7d', agent }, signal)).incidents;
     section.hidden = relevant.length === 0;
-    incidents.show(relevant.map(withTense));
+    incidents.show(relevant.map(withCurrentSummary));
   }, { interval: 10_000, isTimed: false });
   return reload;
 }

@@ -3,18 +3,19 @@
 
 import { request } from '../server.js';
 import { send } from '../data/api.js';
+import { warningsIn } from '../data/warnings.js';
 import { change, confirmed } from './actions.js';
 import { button, byId, notice, render } from './elements.js';
 
 const consequence = 'The EDGE and CORE selectors, fabric-wide flows and DDoS detection use the configured topology.';
 
-/** @param {File} file @returns {Promise<string | null>} the server's warnings about skipped entries */
+/** @param {File} file @returns {Promise<string>} the server's warnings about skipped entries */
 async function importFile(file) {
   const response = await request('topology/import/json', { method: 'PUT', body: file });
   if (!response.ok) {
     throw new Error((await response.json().catch(() => null))?.error?.message ?? `status ${response.status}`);
   }
-  return response.headers.get('warning');
+  return warningsIn(response.headers).map(({ text }) => `Warning: ${text}.`).join(' ');
 }
 
 /**

@@ -152,7 +152,10 @@ export async function topFlows(query, signal) {
 
 /** The position in an error is that in the translated text, which the user has not seen. @param {Error} error */
 function rethrowWithoutPosition(error) {
-  if (error instanceof ServerError) error.message = error.message.replace(/^(keys|filter), character \d+/, '$1');
+  if (error instanceof ServerError && error.details.code === 'invalid_expression') {
+    const { member, problem } = error.details;
+    if (problem && (member === 'keys' || member === 'filter')) error.message = `${member}: ${problem}`;
+  }
   return Promise.reject(error);
 }
 

@@ -5,7 +5,7 @@ import { duration } from '../format.js';
 import { segment } from '../server.js';
 import { get, unlessMissing, withQuery } from './api.js';
 import { fittedSteps, range, setServerTime } from './time-range.js';
-import { addWarnings } from './warnings.js';
+import { addWarning } from './warnings.js';
 
 /** @typedef {import('./api.js').Parameters} Parameters */
 /** @typedef {(number | null)[]} Points */
@@ -97,7 +97,7 @@ export async function portHistory(agents, metrics, parameters, signal) {
   const result = await queryHistory(`metric/${segment(agents)}/${segment(metrics.join(','))}`, parameters, signal);
   // Finer means affect only the points of a chart, which says so.
   if (result?.resolution > range.length) {
-    addWarnings(signal, [`the counters are means of up to ${duration(result.resolution)}, which exceeds this range`]);
+    addWarning(signal, `the counters are means of up to ${duration(result.resolution)}, which exceeds this range`);
   }
   return result;
 }

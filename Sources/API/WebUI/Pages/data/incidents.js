@@ -3,7 +3,7 @@
 
 import { Poll } from '../server.js';
 import { get, withQuery } from './api.js';
-import { withTense } from './past-tense.js';
+import { withCurrentSummary } from './ended-faults.js';
 import { range, setServerTime } from './time-range.js';
 
 /** @typedef {import('./names.js').Location} Location */
@@ -13,10 +13,11 @@ import { range, setServerTime } from './time-range.js';
  *   suspects?: string[], checked?: {switches: number, ports: number, uncheckedPorts: number, complete: boolean, kinds:
  *   string[]}}} Problem
  */
-/** @typedef {Problem & {state: string, secondary?: boolean}} Symptom */
+/** @typedef {Problem & {state: string, secondary?: boolean, endedSummary?: string}} Symptom */
 /**
  * @typedef {Problem & {state: string, reason?: string, count: number, symptoms: Symptom[], acknowledged: boolean,
- *   acknowledgement?: {user: string, time?: number}, muted: boolean, recovering?: boolean}} Incident
+ *   acknowledgement?: {user: string, time?: number}, muted: boolean, recovering?: boolean, endedSummary?: string}}
+ *   Incident
  */
 /** @typedef {{time: number, method: string, path: string, user?: string}} Change */
 /** @typedef {{incidents: Incident[], changes: Change[], count: number, complete: boolean, durable?: boolean}} Events */
@@ -52,7 +53,7 @@ export async function eventsInRange(scope, signal, search = '') {
       found.push(...(await get('incidents/json', parameters, signal)).incidents);
     }
   }
-  const unique = new Map(found.map((incident) => [incident.id, withTense(incident)]));
+  const unique = new Map(found.map((incident) => [incident.id, withCurrentSummary(incident)]));
   return { ...events, incidents: [...unique.values()] };
 }
 

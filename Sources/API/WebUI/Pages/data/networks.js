@@ -4,7 +4,7 @@
 import { databaseNetworkKey, networkKey } from './dimensions.js';
 import { topFlows } from './flows.js';
 import { lookUp } from './names.js';
-import { takeWarning } from './warnings.js';
+import { takeWarnings } from './warnings.js';
 
 /** @typedef {import('./flows.js').FlowQuery} FlowQuery */
 /** @typedef {'country' | 'asn'} Database */
@@ -15,11 +15,8 @@ const batchSize = 200, namesMax = 5_000;
 const lifetime = 60_000;
 /** The length of the shortest summary. Unit: milliseconds. */
 const hour = 3_600_000;
-/** @type {Record<Database, string>} */
-const missingWarnings = {
-  asn: 'no AS database is loaded; set --geo-asn',
-  country: 'no country database is loaded; set --geo-country',
-};
+/** @type {Database[]} */
+const databases = ['asn', 'country'];
 
 /** By AS number, the most recently loaded last. @type {Map<string, {name: string, time: number}>} */
 const names = new Map();
@@ -57,7 +54,7 @@ export const networkText = (number) => `AS${number} ${number === '0' ? '(unknown
 /** The databases that the server lacks; none if it does not respond. @param {AbortSignal} signal */
 export async function missingDatabases(signal) {
   const loaded = await lookUp('geo/json', {}, signal);
-  return /** @type {Database[]} */ (Object.keys(missingWarnings)).filter((database) => loaded && !loaded[database]);
+  return databases.filter((database) => loaded && !loaded[database]);
 }
 
 /** For a result without rows: a coordinator reports only its own files. @param {AbortSignal} signal */
@@ -71,8 +68,8 @@ export async function workerAdvice(signal) {
  * @param {AbortSignal} signal
  */
 export const takeMissingDatabases = (signal) =>
-  /** @type {Database[]} */ (Object.keys(missingWarnings)).filter((database) =>
-    takeWarning(signal, missingWarnings[database])
+  databases.filter((database) =>
+    takeWarnings(signal, (warning) => warning.code === 'missing_database' && warning.database === database)
   );
 
 /** @param {string} text a key or a filter */

@@ -13,7 +13,7 @@ import { allOf } from '../data/flow-language.js';
 import { flowsThrough, topFlows } from '../data/flows.js';
 import { hostText } from '../data/hosts.js';
 import { isOfJob, loadServerTime, setBandScope } from '../data/incidents.js';
-import { withTense } from '../data/past-tense.js';
+import { withCurrentSummary } from '../data/ended-faults.js';
 import { labelsOf } from '../data/scope.js';
 import { around, range } from '../data/time-range.js';
 import { incidentURL, isPort, pageURL, parameter } from '../data/urls.js';
@@ -281,9 +281,12 @@ const reload = refresh(byId('incident'), async (signal) => {
   }
   await loadAttackLocations([found]);
   const traffic = isFirst && await trafficOf(found, signal);
-  incident = { ...withTense(found), symptoms: found.symptoms.map(withTense) };
+  incident = { ...withCurrentSummary(found), symptoms: found.symptoms.map(withCurrentSummary) };
   setTitle(incident.summary);
   render(byId('title'), sentence(incident.summary));
+  // The title of an outage that has ended lacks its cause and its impact.
+  byId('recorded-summary').hidden = !found.endedSummary;
+  render(byId('recorded-summary'), 'Reported as: ', sentence(found.summary));
   render(byId('actions'), incidentButtons(incident, () => reload()));
   render(
     byId('figures'),

@@ -105,7 +105,7 @@ struct DoctorCommand {
         }
         var look = ServerLook(
             agents: agents, analyzer: analyzer, cluster: try await ask(client, "/cluster/json"),
-            warnings: try await ask(client, "/warnings/json"))
+            warnings: try await ask(client, "/warnings/json?codes=true"))
         // Only the leader has the list, and a cluster without one must be diagnosed too.
         look.readSilentAgents(try? await ask(client, "/inventory/silent/json"))
         return look
