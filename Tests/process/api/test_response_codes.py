@@ -25,7 +25,8 @@ def test_the_manual_has_the_catalogue():
 
 
 def test_errors():
-    expression = {"code": "invalid_expression", "member": "filter", "position": 11, "problem": "expected a value"}
+    problem = "expected a value (use '' for the empty string)"
+    expression = {"code": "invalid_expression", "member": "filter", "position": 11, "problem": problem}
     cases = [
         ("/nowhere", None, {"code": "unknown_endpoint"}),
         ("/flow/absent/json", None, {"code": "not_found"}),
@@ -49,10 +50,12 @@ def test_errors():
 
 def test_warnings():
     with serving("--sflow-port", "0") as server:
-        response = server.get("/history/flows/ALL/json?keys=country:ipsource&z%C3%BCrich=1")
+        unknown = [{"code": "unknown_parameter", "parameter": name} for name in ("zürich", "12")]
+        equal("names stay as they are", warning_codes(server.get("/agents/json?z%C3%BCrich=1&12=1")), unknown)
+
+        response = server.get("/history/flows/ALL/json?keys=country:ipsource")
         codes = warning_codes(response)
         equal("each text has a code", len(codes), len(response.headers.get_all("Warning")))
-        equal("the name is unchanged", codes[0], {"code": "unknown_parameter", "parameter": "zürich"})
         check("the database is named", {"code": "missing_database", "database": "country"} in codes, codes)
 
         comparison = server.json("/history/compare/ALL/json")
