@@ -228,7 +228,7 @@ let package = Package(
             "Engine/GPU/RDMAScans", ["Bytes", "FlowLanguage", "History", "Packets", "QueryScope", "SFlow", "Wire"],
             pure + busy + quicklyOptimized),
         module(
-            "Engine/Billing", ["AgentCoverage", "AgentRecords", "Bytes", "History", "Labels", "QueryScope", "Vectors", "Wire"],
+            "Engine/Billing", ["AgentCoverage", "AgentRecords", "Bytes", "History", "Labels", "QueryScope", "ResponseCodes", "Vectors", "Wire"],
             pure + busy + quicklyOptimized),
         module(
             "Engine/History/HistoryMessages", ["Billing", "CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"],
@@ -241,7 +241,7 @@ let package = Package(
             ],
             pure),
         module(
-            "Engine/GPU/GPUJobs", ["AgentRecords", "Bytes", "FabricHealth", "History", "HostLocation", "JSON", "RDMAScans", "Workloads"],
+            "Engine/GPU/GPUJobs", ["AgentRecords", "Bytes", "FabricHealth", "History", "HostLocation", "JSON", "RDMAScans", "ResponseCodes", "Workloads"],
             pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
@@ -302,7 +302,7 @@ let package = Package(
                 "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Clocks", "CountingAnalysis",
                 "CountingScans", "Definitions", "EventLogs", "FabricHealth", "Facts", "FlowLanguage", "History", "HostLocation",
                 "HostScans", "JSON", "Labels", "NetworkModel", "NetworkTopology", "PacketCounting", "Packets", "Queries",
-                "QueryDistribution", "QueryScope", "RecordStorage", "SamplingScans", "SFlow", "ShardEngine", "Supervision", "Wire",
+                "QueryDistribution", "QueryScope", "RecordStorage", "ResponseCodes", "SamplingScans", "SFlow", "ShardEngine", "Supervision", "Wire",
                 "Workloads", logging,
             ], common + requests),
         module(
@@ -412,7 +412,7 @@ let package = Package(
             "API/RestAPI",
             [
                 "AgentRecords", "APISupport", "Bytes", "Definitions", "FlowLanguage", "History", "HTTPRouter", "JSON", "MetricCatalogue",
-                "NetworkModel", "Queries", "QueryDistribution", "QueryScope", "SFlow", "ShardEngine", "TrafficQueries", "Transport",
+                "NetworkModel", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine", "TrafficQueries", "Transport",
                 nioCore,
             ], common + requests),
         module(
@@ -438,7 +438,7 @@ let package = Package(
             [
                 "AgentCoverage", "AgentRecords", "APISupport", "Billing", "Bytes", "Capture", "Definitions", "FabricHealth", "Facts",
                 "FlowLanguage", "History", "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel",
-                "Queries", "QueryDistribution", "QueryScope", "SFlow", "ShardEngine", "Timestamps", "TrafficQueries", "Transport", nioCore,
+                "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine", "Timestamps", "TrafficQueries", "Transport", nioCore,
             ], common + requests),
         module(
             "API/Prometheus",
@@ -467,7 +467,7 @@ let package = Package(
             exclude: ["Pages", "README.md", "Widgets", "libraries.txt"]),
 
         module("weir/Benchmarks", ["Bytes", "Capture", "NetworkTopology", "Packets", "SFlow", "ShardEngine"], common),
-        module("weir/Diagnosis", ["JSON"], pure + cold),
+        module("weir/Diagnosis", ["JSON", "ResponseCodes"], pure + cold),
         module("weir/Settings", ["Bytes", "DataFiles"], pure + cold),
         program(
             "weir/Program",
@@ -623,7 +623,7 @@ let package = Package(
             [
                 "ActiveDefinitions", "AgentRecords", "AlertAPI", "APISupport", "Bytes", "Capture", "Clocks", "ControlAPI",
                 "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting", "FlowLanguage", "HTTPRouter", "Ingest", "JSON",
-                "MetricCatalogue", "Monitors", "Prometheus", "QueryDistribution", "QueryScope", "RestAPI", "SeededRandom", "ServerAPI",
+                "MetricCatalogue", "Monitors", "Prometheus", "QueryDistribution", "QueryScope", "ResponseCodes", "RestAPI", "SeededRandom", "ServerAPI",
                 "SFlow", "ShardEngine", "SimulatedTime", "TrafficQueries", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
             ]),
 

@@ -8,6 +8,7 @@ package import HTTPRouter
 internal import JSON
 package import Monitors
 internal import NetworkTopology
+internal import ResponseCodes
 package import TrafficQueries
 internal import Transport
 
@@ -40,7 +41,9 @@ package struct DiscoveryRoutes: Sendable {
             answer: .object, problems: [400: "invalid parameter"]
         ) { request in
             let survey = await monitor.current(reportingTo: request.completeness).survey
-            if !survey.isComplete { request.warnings.add("not all shards have been read, so links may be missing") }
+            if !survey.isComplete {
+                request.warnings.add(.missingShards, "not all shards have been read, so links may be missing")
+            }
             var (document, count) = survey.discoveredTopology(try request.page())
             document.set(
                 "coverage",
@@ -81,7 +84,7 @@ package struct DiscoveryRoutes: Sendable {
                 if let roles = await currentRoles(for: request),
                     let warning = TopologyCoverage(configured: roles, survey).warning
                 {
-                    request.warnings.add(warning)
+                    request.warnings.add(.partialTopology, warning)
                 }
                 return response
             })

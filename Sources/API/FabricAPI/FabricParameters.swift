@@ -12,7 +12,7 @@ extension RouteRequest {
         let ports = try values("port").map { text in
             let parts = text.split(separator: ">")
             guard parts.count == 2, let agent = IPAddress(String(parts[0])), let ifIndex = UInt32(parts[1]) else {
-                throw HTTPProblem.badRequest("port=\(text): expected AGENT>IFINDEX, such as 10.0.1.1>1")
+                throw HTTPProblem.invalidParameter("port", "port=\(text): expected AGENT>IFINDEX, such as 10.0.1.1>1")
             }
             return SwitchPort(agent, ifIndex)
         }
@@ -24,7 +24,7 @@ extension RouteRequest {
         Set(
             try values("agent").map { text in
                 guard let agent = IPAddress(text) else {
-                    throw HTTPProblem.badRequest("agent=\(text): expected an IP address")
+                    throw HTTPProblem.invalidParameter("agent", "agent=\(text): expected an IP address")
                 }
                 return agent
             })
@@ -34,7 +34,8 @@ extension RouteRequest {
 
 func choice<Choice: RawRepresentable<String> & CaseIterable>(_ text: String, for name: String) throws -> Choice {
     guard let choice = Choice(rawValue: text) else {
-        throw HTTPProblem.badRequest(
+        throw HTTPProblem.invalidParameter(
+            name,
             "\(name)=\(text): expected one of \(Choice.allCases.map(\.rawValue).joined(separator: ", "))")
     }
     return choice

@@ -65,7 +65,8 @@ extension FabricRoutes {
         let items = request.text("groupBy")?.split(separator: ",") ?? []
         let names = items.compactMap { LabelSelector.labelName(in: String($0)) }.filter { LabelSyntax.isName($0) }
         guard names.count == items.count, items.count <= Self.groupingLabelsMax else {
-            throw HTTPProblem.badRequest(
+            throw HTTPProblem.invalidParameter(
+                "groupBy",
                 "groupBy: expected up to \(Self.groupingLabelsMax) labels, such as label.site,label.pod")
         }
         return names

@@ -181,7 +181,7 @@ package struct FabricTrafficRoutes: Sendable {
             guard let text = request.text(name) else { return nil }
             let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
             guard IPAddress(String(parts[0])) != nil, parts.count == 1 || UInt8(parts[1]) != nil else {
-                throw HTTPProblem.badRequest("\(name)=\(text): expected an IP address or a prefix")
+                throw HTTPProblem.invalidParameter(name, "\(name)=\(text): expected an IP address or a prefix")
             }
             return .has([text], at: end)
         }

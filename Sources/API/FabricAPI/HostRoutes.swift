@@ -13,6 +13,7 @@ package import Monitors
 internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
+internal import ResponseCodes
 internal import ShardEngine
 package import TrafficQueries
 
@@ -63,11 +64,12 @@ package struct HostRoutes: Sendable {
             answer: .object, problems: [400: "the address is missing or invalid"]
         ) { request in
             guard let text = request.text("address") else {
-                throw HTTPProblem.badRequest("missing parameter address: add ?address=…")
+                throw HTTPProblem.missingParameter("address", "missing parameter address: add ?address=…")
             }
             let qualified = try Self.qualifiedAddress(text)
             guard qualified?.segment.kind != .vni else {
-                throw HTTPProblem.badRequest("address=\(text): hosts are located by their VLAN, not by a VNI")
+                throw HTTPProblem.invalidParameter(
+                    "address", "address=\(text): hosts are located by their VLAN, not by a VNI")
             }
             let address = try qualified.map { HostAddress.ip($0.address) } ?? understanding { try HostAddress(text) }
             let host: ObservationFilter =
@@ -88,7 +90,8 @@ package struct HostRoutes: Sendable {
             }
             if let qualified { found.removeAll { $0.observation.vlan != qualified.segment } }
             if found.areInSeveralVLANs {
-                request.warnings.add("hosts in several VLANs use this address; append @vlan and an ID to select one")
+                request.warnings.add(
+                    .sharedAddress, "hosts in several VLANs use this address; append @vlan and an ID to select one")
             }
             var tunnels: [JSONValue]?
             if case .ip(let ip) = address, try request.isSet("tunnels") {
@@ -153,7 +156,7 @@ package struct HostRoutes: Sendable {
         ) { request in
             let texts = request.values("address").flatMap { $0.split(separator: ",") }.map(String.init)
             guard texts.count <= HostRoutes.addressesMax else {
-                throw HTTPProblem.badRequest("address: at most \(HostRoutes.addressesMax) are allowed")
+                throw HTTPProblem.invalidParameter("address", "address: at most \(HostRoutes.addressesMax) are allowed")
             }
             let addresses = try understanding { try texts.map { try HostAddress($0) } }
             await hosts.directory.catchUp()
@@ -237,7 +240,9 @@ package struct HostRoutes: Sendable {
             request.warn(about: check.traffic.caveats)
             let (status, summary) = check.conclusion(forward.verdict, reverse.verdict)
             let tenants = check.tenants.map { JSONValue.members(["source": .string($0), "destination": .string($1)]) }
-            if !tenants.isEmpty, source.segment == nil, destination.segment == nil { request.warnings.add(summary) }
+            if !tenants.isEmpty, source.segment == nil, destination.segment == nil {
+                request.warnings.add(.sharedAddress, summary)
+            }
             let body = JSONValue.members([
                 "status": .string(status.rawValue), "summary": .string(summary),
                 "source": source.json, "destination": destination.json, "history": check.traffic.status,
@@ -272,7 +277,9 @@ package struct HostRoutes: Sendable {
         }
         // An agent that has changed its address is listed twice.
         if found.count > 1 {
-            request.warnings.add("\(found.count) hosts have the name of the \(parameter), and all of them are included")
+            request.warnings.add(
+                .ambiguousHost, "\(found.count) hosts have the name of the \(parameter), and all of them are included",
+                ["parameter": parameter])
         }
         return PathEnd(
             name: found[0].name,

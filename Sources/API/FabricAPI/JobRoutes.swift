@@ -10,6 +10,7 @@ internal import JSON
 internal import Labels
 internal import NetworkModel
 internal import QueryDistribution
+internal import ResponseCodes
 internal import ShardEngine
 package import TrafficQueries
 internal import Transport
@@ -101,7 +102,9 @@ package struct JobRoutes: Sendable {
         let end = min(wanted.upperBound, now.nanoseconds + 1_000_000)
         let start = max(wanted.lowerBound, end - GPUJobMonitor.lengthMax)
         guard start <= now.nanoseconds else { throw HTTPProblem.badRequest("the interval is in the future") }
-        if start > wanted.lowerBound { request.warnings.add("only the last hour of the interval was analyzed") }
+        if start > wanted.lowerBound {
+            request.warnings.add(.intervalShortened, "only the last hour of the interval was analyzed")
+        }
         let isExact = try request.isSet("exact")
         let report = try await readingHistory {
             try await monitor.report(for: start..<end, isExact: isExact, traffic.queries(for: request))

@@ -24,9 +24,6 @@ package final class ResponseWarnings: Sendable {
         add(ResponseWarning(code, text, parameters))
     }
 
-    /// Only for the routes of traffic queries, until they have their codes.
-    package func add(_ text: String) { add(.truncated, text) }
-
     /// - Parameter warning: its text may hold words of the request. Characters that could break a header or a terminal
     ///   are replaced by `?`.
     package func add(_ warning: ResponseWarning) {

@@ -7,6 +7,7 @@ internal import History
 internal import HTTPRouter
 internal import JSON
 internal import NetworkModel
+internal import ResponseCodes
 internal import TrafficQueries
 
 struct ComparisonJSON {
@@ -32,7 +33,7 @@ struct ComparisonJSON {
         return .members([
             "interval": json(of: comparison.during), "baseline": json(of: comparison.before),
             "comparable": .bool(comparison.total != nil), "complete": .bool(warnings.isEmpty),
-            "warnings": .array(warnings.map(JSONValue.string)),
+            "warnings": warnings.textsJSON, "warningCodes": warnings.codesJSON,
             "total": comparison.total.map { json(of: $0, in: nil) }, "dimensions": .object(dimensions),
         ])
     }

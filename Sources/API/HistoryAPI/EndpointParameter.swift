@@ -5,6 +5,7 @@ internal import Definitions
 internal import HTTPRouter
 internal import Labels
 internal import Monitors
+internal import ResponseCodes
 
 extension Route.Parameter {
     static let endpoint = Route.Parameter(
@@ -21,7 +22,7 @@ extension LabelResolver {
     {
         guard let text = request.text(Route.Parameter.endpoint.name) else { return nil }
         guard let endpoint = EndpointFilter.Endpoint(rawValue: text) else {
-            throw HTTPProblem.badRequest("endpoint=\(text): expected source, destination or either")
+            throw HTTPProblem.invalidParameter("endpoint", "endpoint=\(text): expected source, destination or either")
         }
         let selector = try request.labelSelector()
         guard !selector.isEmpty else { return nil }
@@ -30,12 +31,14 @@ extension LabelResolver {
         let translation = EndpointFilter(selector, in: table)
         guard !translation.selectsOnlyTransit else {
             request.warnings.add(
+                .noMatchingEndpoints,
                 "the labels match no host, prefix, VLAN or VNI, so the result is all traffic that their ports sample")
             return nil
         }
         for warning in table.warnings(aboutLabels: selector.conditions.map(\.name)) { request.warnings.add(warning) }
         if endpoint != .source, translation.hasAmbiguousAddresses {
-            request.warnings.add("hosts in several VLANs share addresses, so traffic to them may be missing")
+            request.warnings.add(
+                .sharedAddress, "hosts in several VLANs share addresses, so traffic to them may be missing")
         }
         return (translation, endpoint)
     }

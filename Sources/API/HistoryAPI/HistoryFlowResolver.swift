@@ -66,7 +66,7 @@ package struct HistoryFlowResolver: Sendable {
         if let text = request.text("aggMode") {
             guard let mode = HistoryFlowsQuery.Mode(rawValue: text.lowercased()) else {
                 let known = HistoryFlowsQuery.Mode.allCases.map(\.rawValue).joined(separator: ", ")
-                throw HTTPProblem.badRequest("aggMode=\(text): expected one of \(known)")
+                throw HTTPProblem.invalidParameter("aggMode", "aggMode=\(text): expected one of \(known)")
             }
             query.mode = mode
         }
@@ -82,7 +82,7 @@ package struct HistoryFlowResolver: Sendable {
         query.allowsSummaries = true
         query.preferredSource = try request.text("basedOn").map { text in
             if let kind = FlowSources.Kind(rawValue: text.lowercased()) { return kind }
-            throw HTTPProblem.badRequest("basedOn=\(text): expected samples or summaries")
+            throw HTTPProblem.invalidParameter("basedOn", "basedOn=\(text): expected samples or summaries")
         }
         query.isStepFixed = request.text("step") != nil
         if hasPoints { query.step = try request.step(for: query.interval, seriesCount: query.count) }

@@ -13,6 +13,7 @@ internal import Labels
 package import Monitors
 internal import QueryDistribution
 internal import QueryScope
+internal import ResponseCodes
 internal import Timestamps
 package import TrafficQueries
 internal import Transport
@@ -92,6 +93,7 @@ package struct HistoryFlowRoutes: Sendable {
         let result: HistoryFlows = found.result
         if found.whole != nil {
             request.warnings.add(
+                .overlappingRows,
                 "the rows add up to more than the total: packets count in each row whose value they have")
         }
         request.warn(gaps: result.gaps, oneIn: result.oneIn, isTruncated: result.isTruncated)

@@ -11,6 +11,7 @@ internal import Labels
 internal import MetricCatalogue
 internal import Monitors
 internal import QueryDistribution
+internal import ResponseCodes
 internal import Timestamps
 package import TrafficQueries
 internal import Transport
@@ -105,7 +106,7 @@ package struct HistoryMetricRoutes: Sendable {
             (query.count, query.isExact) = (try request.count ?? query.count, try request.isSet("exact"))
             if let text = request.text("sort") {
                 guard let ranking = HistoryMetricsQuery.Ranking(rawValue: text) else {
-                    throw HTTPProblem.badRequest("sort=\(text): expected mean, max or min")
+                    throw HTTPProblem.invalidParameter("sort", "sort=\(text): expected mean, max or min")
                 }
                 query.ranking = ranking
             }
@@ -121,16 +122,19 @@ package struct HistoryMetricRoutes: Sendable {
             if let step = request.text("step"), result.resolution > query.step {
                 let remedy = query.isExact ? "" : "exact=true reads the finest data that is retained, and "
                 request.warnings.add(
+                    .stepTooFine,
                     """
                     step=\(step) is finer than the data: some points are means of \
                     \(result.resolution / 60_000_000_000) minutes; \(remedy)/history/usage has five-minute rates
-                    """)
+                    """,
+                    ["resolutionMs": Int(result.resolution / 1_000_000)])
             }
             request.warn(about: await traffic.reader(for: request).caveats(of: query, giving: result))
             // The series in Prometheus cannot be filtered in the same way.
             guard query.filter == .none else { return (query, result) }
             await prometheusHistory?.complete(
-                &result, query, traffic.reader(for: request).history, warn: request.warnings.add)
+                &result, query, traffic.reader(for: request).history
+            ) { request.warnings.add(.prometheusIncomplete, $0) }
             return (query, result)
         }
     }

@@ -61,7 +61,9 @@ extension RouteRequest {
     var count: Int? {
         get throws {
             try text("n").map { text in
-                guard let count = Int(text) else { throw HTTPProblem.badRequest("n=\(text): expected an integer") }
+                guard let count = Int(text) else {
+                    throw HTTPProblem.invalidParameter("n", "n=\(text): expected an integer")
+                }
                 return count
             }
         }

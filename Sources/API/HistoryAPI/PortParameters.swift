@@ -10,6 +10,7 @@ internal import MetricCatalogue
 internal import Queries
 internal import QueryDistribution
 internal import QueryScope
+internal import ResponseCodes
 internal import SFlow
 internal import TrafficQueries
 
@@ -48,8 +49,9 @@ struct PortParameters {
                 continue
             } else if traffic.catalogue.columns(named: name).isEmpty {
                 let hint = slip(of: name, among: names + traffic.catalogue.names).map { didYouMean([$0]) }
-                if isStrict { throw HTTPProblem.badRequest("unknown parameter '\(name)'\(hint ?? "")") }
-                request.warnings.add("unknown parameter '\(name)' is ignored\(hint ?? "")")
+                if isStrict { throw HTTPProblem.invalidParameter(name, "unknown parameter '\(name)'\(hint ?? "")") }
+                request.warnings.add(
+                    .unknownParameter, "unknown parameter '\(name)' is ignored\(hint ?? "")", ["parameter": name])
             } else {
                 live.append((name, value))
             }
@@ -61,7 +63,9 @@ struct PortParameters {
             filter.list = try await livePorts(
                 of: agents, matching: RowFilter(live, in: traffic.catalogue), among: filter.list)
             request.warnings.add(
-                "'\(name)' selects ports by its current value, so ports that no longer report are left out")
+                .filterOnCurrentValue,
+                "'\(name)' selects ports by its current value, so ports that no longer report are left out",
+                ["name": name])
         }
         return filter
     }
@@ -80,12 +84,14 @@ struct PortParameters {
         for item in request.values("ports").flatMap({ $0.split(separator: ",", omittingEmptySubsequences: false) }) {
             let parts = item.split(separator: "/")
             guard parts.count == 2, let ifIndex = UInt32(parts[1]) else {
-                throw HTTPProblem.badRequest("ports=\(item): expected agent/ifIndex, such as 10.0.0.1/49")
+                throw HTTPProblem.invalidParameter(
+                    "ports", "ports=\(item): expected agent/ifIndex, such as 10.0.0.1/49")
             }
             byName[String(parts[0]), default: []].insert(ifIndex)
         }
         guard byName.count <= PortParameters.listedAgentsMax else {
-            throw HTTPProblem.badRequest("ports: too many agents; the limit is \(PortParameters.listedAgentsMax)")
+            throw HTTPProblem.invalidParameter(
+                "ports", "ports: too many agents; the limit is \(PortParameters.listedAgentsMax)")
         }
         var list = PortFilter.List()
         for (name, ifIndexes) in byName {
@@ -94,7 +100,8 @@ struct PortParameters {
                     AgentSelector(listing: [name]), for: request),
                 !addresses.isEmpty
             else {
-                throw HTTPProblem.badRequest(
+                throw HTTPProblem.invalidParameter(
+                    "ports",
                     "ports: unknown agent '\(name)'; use the address of one that no longer reports")
             }
             for address in addresses { list[address, default: []].formUnion(ifIndexes) }

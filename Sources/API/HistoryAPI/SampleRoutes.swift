@@ -50,7 +50,8 @@ package struct SampleRoutes: Sendable {
         var query = try await flowQueries.query(
             of: request, hasPoints: false, mode: .sum, value: "bytes", parameters: Self.parameters)
         guard query.mode == .sum || query.mode == .dedup else {
-            throw HTTPProblem.badRequest("aggMode=\(query.mode.rawValue): samples are exported with sum or dedup")
+            throw HTTPProblem.invalidParameter(
+                "aggMode", "aggMode=\(query.mode.rawValue): samples are exported with sum or dedup")
         }
         // Every row begins with its agent.
         query.definition.keys.removeAll(where: SampleKey.agent.isWritten)

@@ -37,7 +37,7 @@ struct FlowScrape {
 
     private static func required(_ name: String, _ request: RouteRequest) throws -> String {
         guard let text = request.values(name).first, !text.isEmpty else {
-            throw HTTPProblem.badRequest("missing parameter \(name): add \(name)=…")
+            throw HTTPProblem.missingParameter(name, "missing parameter \(name): add \(name)=…")
         }
         return text
     }
@@ -57,7 +57,7 @@ struct FlowScrape {
         do throws(DefinitionError) {
             return try FlowDefinition(json: .object(body))
         } catch {
-            throw HTTPProblem.badRequest(error.description)
+            throw HTTPProblem(refusing: error)
         }
     }
 

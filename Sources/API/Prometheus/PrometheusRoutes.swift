@@ -71,8 +71,8 @@ package struct PrometheusRoutes: Sendable {
         }
         let wantedPart = try request.values(Self.part.name).last.map { text in
             guard let part = AgentPart(text) else {
-                throw HTTPProblem.badRequest(
-                    "invalid part '\(text)': use 3/8 for the third of eight parts, with at most \(AgentPart.countMax) parts")
+                throw HTTPProblem.invalidParameter(
+                    "part", "invalid part '\(text)': use 3/8 for the third of eight parts, with at most \(AgentPart.countMax) parts")
             }
             return part
         }

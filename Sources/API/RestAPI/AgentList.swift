@@ -30,7 +30,7 @@ enum AgentList {
         if let sort = request.text("sort") {
             let isReversed = sort.hasPrefix("-")
             guard let order = Order(rawValue: String(sort.dropFirst(isReversed ? 1 : 0))) else {
-                throw HTTPProblem.badRequest("sort=\(sort): expected one of \(orders)")
+                throw HTTPProblem.invalidParameter("sort", "sort=\(sort): expected one of \(orders)")
             }
             let search = (request.text("search") ?? "").lowercased()
             let keys = agents.map {

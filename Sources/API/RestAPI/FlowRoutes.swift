@@ -13,6 +13,7 @@ internal import NetworkModel
 internal import Queries
 internal import QueryDistribution
 internal import QueryScope
+internal import ResponseCodes
 internal import ShardEngine
 internal import TrafficQueries
 internal import Transport
@@ -98,7 +99,7 @@ struct FlowRoutes: Sendable {
             let instant = traffic.now
             let answer = try await readingHistory { try await reader.activeFlows(query, at: instant) }
             if answer?.isTruncated == true, query.maxFlows == ActiveFlowsQuery.maxFlowsMax {
-                request.warnings.add("only the \(query.maxFlows) largest flows are listed; select fewer agents, or add a filter")
+                request.warnings.add(.listTruncated, "only the \(query.maxFlows) largest flows are listed; select fewer agents, or add a filter", ["limit": query.maxFlows])
             }
             let errors = try request.isSet("error") ? try await errors(of: answer?.flows ?? [], query, at: instant, reader) : nil
             let response = HTTPResponse.json(indent: indent) { json in
@@ -206,7 +207,7 @@ struct FlowRoutes: Sendable {
     }
 
     private func requiredKey(_ request: RouteRequest) throws -> String {
-        guard let key = request.values("key").last else { throw HTTPProblem.badRequest("missing parameter key: add ?key=…") }
+        guard let key = request.values("key").last else { throw HTTPProblem.missingParameter("key", "missing parameter key: add ?key=…") }
         return key
     }
 

@@ -1,5 +1,7 @@
 // When a row of usage is not reliable enough for a bill.
 
+package import ResponseCodes
+
 /// The reasons why the figures of a row may be wrong.
 package struct UsageWarnings: OptionSet, Sendable {
     package let rawValue: UInt32
@@ -13,19 +15,43 @@ package struct UsageWarnings: OptionSet, Sendable {
     package static let approximateHour = UsageWarnings(rawValue: 16)
     package static let lostDatagrams = UsageWarnings(rawValue: 32)
 
-    private static let warningTexts: [(UsageWarnings, String)] = [
-        (.impossibleRate, "a counter jumped by more than its port can carry, and that poll is left out"),
+    private static let warnings: [(UsageWarnings, ResponseWarning)] = [
+        (
+            .impossibleRate,
+            ResponseWarning(
+                .impossibleRate, "a counter jumped by more than its port can carry, and that poll is left out")
+        ),
         (
             .unknownLAGMembers,
-            "an agent does not report the members of a LAG, so they are inferred from their traffic"
+            ResponseWarning(
+                .unknownLAGMembers,
+                "an agent does not report the members of a LAG, so they are inferred from their traffic")
         ),
-        (.beyondSpeed, "a port has counted more than twice its speed, so either its speed or its counter is wrong"),
-        (.silentDevice, "a switch with some of these ports has no counters in the interval"),
-        (.approximateHour, "an hour in which a shard moved is approximate, because its polls could not be merged"),
-        (.lostDatagrams, "no replica has all datagrams of the interval, so some rates may be means of several polls"),
+        (
+            .beyondSpeed,
+            ResponseWarning(
+                .beyondSpeed,
+                "a port has counted more than twice its speed, so either its speed or its counter is wrong")
+        ),
+        (
+            .silentDevice,
+            ResponseWarning(.silentAgent, "a switch with some of these ports has no counters in the interval")
+        ),
+        (
+            .approximateHour,
+            ResponseWarning(
+                .approximateHour, "an hour in which a shard moved is approximate, because its polls could not be merged"
+            )
+        ),
+        (
+            .lostDatagrams,
+            ResponseWarning(
+                .lostDatagrams,
+                "no replica has all datagrams of the interval, so some rates may be means of several polls")
+        ),
     ]
 
-    package var texts: [String] { Self.warningTexts.filter { contains($0.0) }.map(\.1) }
+    package var all: [ResponseWarning] { Self.warnings.filter { contains($0.0) }.map(\.1) }
 }
 
 extension UsageFigures {
@@ -34,11 +60,12 @@ extension UsageFigures {
     /// With less, the true 95th percentile may be above all known rates.
     private static let percentileCoverage = 0.95
 
-    package var coverageWarnings: [String] {
-        func text(_ subject: String, _ share: Double) -> String {
-            "the \(subject) covers only \((1_000 * share).rounded(.down) / 10) % of the time"
+    package var coverageWarnings: [ResponseWarning] {
+        func warning(_ code: WarningCode, _ subject: String, _ share: Double) -> ResponseWarning {
+            let text = "the \(subject) covers only \((1_000 * share).rounded(.down) / 10) % of the time"
+            return ResponseWarning(code, text, ["share": share])
         }
-        if volumeCoverage < Self.billableCoverage { return [text("volume", volumeCoverage)] }
-        return coverage < Self.percentileCoverage ? [text("percentile", coverage)] : []
+        if volumeCoverage < Self.billableCoverage { return [warning(.lowVolumeCoverage, "volume", volumeCoverage)] }
+        return coverage < Self.percentileCoverage ? [warning(.lowPercentileCoverage, "percentile", coverage)] : []
     }
 }

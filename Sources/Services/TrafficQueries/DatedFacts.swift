@@ -16,7 +16,7 @@ struct DatedFacts: DatedFactSource {
 
     func facts(for needs: FactNeeds, during interval: Range<Int64>) async -> PastFacts? {
         let past: LabelMonitor.Past = await labels.past(during: interval)
-        if let text = past.warning { warn(ResponseWarning(.truncated, text)) }
+        if let warning = past.warning { warn(warning) }
         return past.network.map { facts(for: needs, in: $0) }
     }
 
@@ -32,12 +32,14 @@ struct DatedFacts: DatedFactSource {
         if facts.accessPorts.count + facts.primaryAddresses.count > Self.changedHostsMax {
             warn(
                 ResponseWarning(
-                    .truncated, "the current hosts are used, because more than \(Self.changedHostsMax) have changed"))
+                    .currentFacts, "the current hosts are used, because more than \(Self.changedHostsMax) have changed")
+            )
             (facts.accessPorts, facts.primaryAddresses) = ([:], [:])
         }
         if needs.hostAddresses || needs.sharedAddresses, network.precedes(.hostsTruncated) {
             warn(
-                ResponseWarning(.truncated, "earlier hosts may be missing: the oldest were deleted at their size limit")
+                ResponseWarning(
+                    .missingFacts, "earlier hosts may be missing: the oldest were deleted at their size limit")
             )
         }
         return facts

@@ -2,6 +2,7 @@
 
 package import HTTPRouter
 internal import QueryScope
+internal import ResponseCodes
 internal import Transport
 
 extension Route {
@@ -19,12 +20,15 @@ extension Route {
         var response = try await handler(request)
         let completeness = request.completeness
         guard let share = completeness.share else { return response }
-        guard share.all > 0 else { throw HTTPProblem(503, "no worker has joined the cluster yet; try again") }
+        guard share.all > 0 else {
+            throw HTTPProblem(503, "no worker has joined the cluster yet; try again", code: .notReady)
+        }
         let header = "\(share.answered)/\(share.all)"
         let requirement = request.http.headers["weir-require"]
         if !share.isComplete, requirement == "complete" || requirement == "warm" {
             throw HTTPProblem(
                 503, "only \(header) shards are available, but the request requires a complete result",
+                code: .incomplete, parameters: ["cause": "shards"],
                 headers: ["weir-shards": header])
         }
         let missingIngest = completeness.missingIngestNodes
@@ -32,6 +36,7 @@ extension Route {
             throw HTTPProblem(
                 503,
                 "the datagrams of an ingest node do not reach the workers, but the request requires a complete result",
+                code: .incomplete, parameters: ["cause": "ingest"],
                 headers: ["weir-shards": header, "weir-missing-ingest": "\(missingIngest)"])
         }
         if share.warming > 0, requirement == "warm" {
@@ -41,6 +46,7 @@ extension Route {
                 \(share.warming) shards lost their state recently, but the request requires a warm \
                 result
                 """,
+                code: .incomplete, parameters: ["cause": "warming"],
                 headers: ["weir-shards": header, "weir-warming": "\(share.warming)"])
         }
         response.headers.add("weir-shards", header)

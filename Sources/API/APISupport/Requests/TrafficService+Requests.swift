@@ -29,7 +29,7 @@ extension RouteRequest {
         get throws {
             guard let text = text(Route.Parameter.labelTime.name) else { return .dated }
             guard let time = TrafficService.FactTime(rawValue: text) else {
-                throw HTTPProblem.badRequest("labels=\(text): expected dated or current")
+                throw HTTPProblem.invalidParameter("labels", "labels=\(text): expected dated or current")
             }
             return time
         }

@@ -71,7 +71,8 @@ package struct AgentResolver: Sendable {
     package func restrict(_ agents: AgentSelector, toPart text: String?) throws -> AgentSelector {
         guard let text else { return agents }
         guard let part = AgentPart(text) else {
-            throw HTTPProblem.badRequest(
+            throw HTTPProblem.invalidParameter(
+                "part",
                 "part=\(text): use 3/8 for the third of eight parts, with at most \(AgentPart.countMax) parts")
         }
         return agents.restricted(to: PortRestriction(part: part))

@@ -7,6 +7,7 @@ package import HTTPRouter
 package import JSON
 package import Monitors
 package import QueryDistribution
+internal import ResponseCodes
 package import TrafficQueries
 
 package struct FlowResolver: Sendable {
@@ -16,8 +17,8 @@ package struct FlowResolver: Sendable {
     /// The address databases of this process.
     private let loadedDatabases: @Sendable () async -> DefinitionInputs
 
-    private static let databases: [(input: DefinitionInputs, name: String, option: String)] = [
-        (.countries, "country", "--geo-country"), (.autonomousSystems, "AS", "--geo-asn"),
+    private static let databases: [(input: DefinitionInputs, id: String, name: String, option: String)] = [
+        (.countries, "country", "country", "--geo-country"), (.autonomousSystems, "asn", "AS", "--geo-asn"),
     ]
 
     package init(
@@ -45,15 +46,15 @@ package struct FlowResolver: Sendable {
         _ = await noteCustomFields(in: &members, traffic.queries(for: request))
         let definition: FlowDefinition
         do { definition = try FlowDefinition(json: .object(members), &warnings) } catch {
-            throw HTTPProblem.badRequest(error.description)
+            throw HTTPProblem(refusing: error)
         }
         warnings += traffic.definitions().warnings(about: .flow(definition), counters: []) { _ in false }
         let seen =
             warnings.contains { $0.missing != nil }
             ? await traffic.queries(for: request).seenNames(forThresholds: false) : []
-        if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem.badRequest(refusal.description) }
+        if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem(refusing: refusal) }
         for warning in warnings where !(warning.missing.map(seen.contains) ?? false) {
-            request.warnings.add("\(warning.error)")
+            request.warnings.add(ResponseWarning(suspecting: warning.error))
         }
         if definition.usesHostAddresses { await hosts.catchUp() }
         for warning in labels.latestTable?.warnings(about: .flow(definition)) ?? [] {
@@ -67,17 +68,21 @@ package struct FlowResolver: Sendable {
         for warning in await databaseWarnings(for: definition.inputs, in: request) { request.warnings.add(warning) }
     }
 
-    private func databaseWarnings(for inputs: DefinitionInputs, in request: RouteRequest) async -> [String] {
+    private func databaseWarnings(for inputs: DefinitionInputs, in request: RouteRequest) async -> [ResponseWarning] {
         guard !inputs.isDisjoint(with: .databases) else { return [] }
         let loaded: DefinitionInputs = await loadedDatabases()
         let missingAtWorkers: [String: DefinitionInputs] =
             inputs.isDisjoint(with: loaded) ? [:] : await traffic.reader(for: request).history.missingDatabases()
-        return Self.databases.filter { inputs.contains($0.input) }.compactMap { input, name, option in
-            guard loaded.contains(input) else { return "no \(name) database is loaded; set \(option)" }
+        return Self.databases.filter { inputs.contains($0.input) }.compactMap { input, id, name, option in
+            guard loaded.contains(input) else {
+                return ResponseWarning(
+                    .missingDatabase, "no \(name) database is loaded; set \(option)", ["database": id])
+            }
             let workers: [String] = missingAtWorkers.filter { $0.value.contains(input) }.map(\.key)
             guard let first = workers.min() else { return nil }
             let others: String = workers.count > 1 ? " and \(workers.count - 1) more" : ""
-            return "values may be too low: no \(name) database is loaded on worker \(first)\(others); set \(option)"
+            let text = "values may be too low: no \(name) database is loaded on worker \(first)\(others); set \(option)"
+            return ResponseWarning(.missingWorkerDatabase, text, ["database": id, "worker": first])
         }
     }
 

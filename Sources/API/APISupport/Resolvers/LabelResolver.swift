@@ -8,6 +8,7 @@ package import HTTPRouter
 package import Labels
 package import Monitors
 package import NetworkModel
+package import ResponseCodes
 internal import Transport
 
 extension RouteRequest {
@@ -28,9 +29,12 @@ package struct LabelResolver: Sendable {
 
     package func table(for request: RouteRequest) async throws -> LabelTable {
         guard let snapshot = await monitor.current() else {
-            throw HTTPProblem(503, "the labels are not loaded yet; try again", headers: ["retry-after": "1"])
+            throw HTTPProblem(
+                503, "the labels are not loaded yet; try again", code: .notReady, headers: ["retry-after": "1"])
         }
-        if !snapshot.isCurrent { request.warnings.add("labels are still being assigned, so some may be missing") }
+        if !snapshot.isCurrent {
+            request.warnings.add(.labelsPending, "labels are still being assigned, so some may be missing")
+        }
         return snapshot.table
     }
 
@@ -44,7 +48,9 @@ package struct LabelResolver: Sendable {
     }
 
     func warn(about selector: LabelSelector, isEmpty: Bool, in table: LabelTable, _ request: RouteRequest) throws {
-        if isEmpty { request.warnings.add("the label selector matches no switch or port; see /labels/json") }
+        if isEmpty {
+            request.warnings.add(.emptySelection, "the label selector matches no switch or port; see /labels/json")
+        }
         try warnAboutUnknownKinds(outside: selector, in: table, request)
     }
 
@@ -58,7 +64,8 @@ package struct LabelResolver: Sendable {
         let unknown = (name: LabelSelector.prefix + "kind", value: PortKind.unknown.rawValue)
         let selector = try LabelSelector(request.labelParameters.filter { $0.name != unknown.name } + [unknown])
         guard LabelScope(selector, in: table).ports?.isEmpty == false else { return }
-        request.warnings.add("ports of unknown kind are left out; label.kind=unknown selects them")
+        request.warnings.add(
+            .unknownKindsOmitted, "ports of unknown kind are left out; label.kind=unknown selects them")
     }
 
     /// The page of a list, with the selector.
@@ -78,7 +85,7 @@ extension LabelScope {
 }
 
 extension LabelTable {
-    package func warnings(aboutLabels names: [String]) -> [String] {
+    package func warnings(aboutLabels names: [String]) -> [ResponseWarning] {
         guard !names.isEmpty else { return [] }
         let all = devices.values
         let unknown = Set(names).filter { name in
@@ -86,18 +93,24 @@ extension LabelTable {
             let isOfSegment = segments.values.contains { $0[name] != nil }
             return !isOfDevice && !isOfSegment && !prefixes.all.contains { $0.labels[name] != nil }
         }
-        return unknown.ordered().map { "nothing has the label '\($0)'; see /labels/json" }
+        return unknown.ordered().map {
+            ResponseWarning(.unknownLabel, "nothing has the label '\($0)'; see /labels/json", ["name": $0])
+        }
     }
 
-    package func warnings(about definition: Definition) -> [String] {
+    package func warnings(about definition: Definition) -> [ResponseWarning] {
         if let flow = definition.value as? FlowDefinition { return warnings(aboutLabels: flow.labelNames) }
-        var found: [String] = []
+        var found: [ResponseWarning] = []
         if LabelScope(definition.labelSelector, in: self).ports?.isEmpty == true {
-            found.append("filter: the labels match no switch or port; see /labels/json")
+            found.append(
+                ResponseWarning(.emptySelection, "filter: the labels match no switch or port; see /labels/json"))
         }
         if let mute = definition.value as? MuteDefinition, !devices.isEmpty {
             let isOfKnownSwitch = devices.contains { mute.mayCover(switch: ["\($0.key)", $0.value.name]) }
-            if !isOfKnownSwitch { found.append("the mute matches no known switch; names of ports belong in 'ports'") }
+            if !isOfKnownSwitch {
+                let text = "the mute matches no known switch; names of ports belong in 'ports'"
+                found.append(ResponseWarning(.emptySelection, text))
+            }
         }
         return found
     }

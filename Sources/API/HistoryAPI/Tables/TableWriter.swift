@@ -71,7 +71,7 @@ extension RouteRequest {
             switch text(Route.Parameter.layout.name) {
             case "rows": true
             case "series", nil: false
-            case let other?: throw HTTPProblem.badRequest("layout=\(other): expected rows or series")
+            case let other?: throw HTTPProblem.invalidParameter("layout", "layout=\(other): expected rows or series")
             }
         }
     }

@@ -8,6 +8,7 @@ internal import History
 internal import JSON
 internal import Labels
 internal import Monitors
+internal import ResponseCodes
 internal import Timestamps
 internal import TrafficQueries
 
@@ -17,7 +18,7 @@ struct UsageReport {
         /// The value of the label, or the name of the switch.
         let name: String?
         let portName: String?
-        var warnings: [String]
+        var warnings: [ResponseWarning]
     }
 
     let query: UsageQuery
@@ -50,7 +51,7 @@ struct UsageReport {
         let caveats = Self.caveats(of: result, in: selection.query.interval)
         self.caveats = caveats
         let hasSums = selection.query.isSum || selection.label != nil
-        let sumWarnings: [String] = hasSums ? caveats.map(\.text) : []
+        let sumWarnings: [ResponseWarning] = hasSums ? caveats.map(\.warning) : []
         let common = sumWarnings + [selection.past.warning].compactMap(\.self)
         rows = result.rows.enumerated().map { index, row in
             let name =
@@ -59,7 +60,7 @@ struct UsageReport {
                 : selection.values[index]
             // A port of a breakdown counts only for some of the time.
             let coverage = selection.query.listsPeriods ? [] : row.total.coverageWarnings
-            let found = row.details.warnings.texts
+            let found = row.details.warnings.all
             let portName = Self.portName(of: row, past: pastNames, current: assignedNames)
             return Row(usage: row, name: name, portName: portName, warnings: found + coverage + common)
         }
@@ -89,7 +90,8 @@ struct UsageReport {
         }
         let spellings = Dictionary(grouping: rows.indices) { rows[$0].name?.lowercased() }
         for index in spellings.values.filter({ $0.count > 1 }).joined() {
-            rows[index].warnings.append("another value of the label differs only in case")
+            rows[index].warnings.append(
+                ResponseWarning(.similarLabelValue, "another value of the label differs only in case"))
         }
         let ranking = query.ranking
         func rank(_ row: Row) -> Double {
@@ -155,7 +157,7 @@ struct UsageReport {
 
     private func notes(about row: Row) -> [String?] {
         let periods = row.usage.details.periods.ranges.map { Self.bounds(of: $0).joined(separator: "/") }
-        var notes: [String?] = [row.warnings.joined(separator: "; ")]
+        var notes: [String?] = [row.warnings.map(\.text).joined(separator: "; ")]
         if label == nil { notes.append(row.name) }
         if query.listsPeriods { notes.append(periods.joined(separator: " ")) }
         return notes
@@ -183,7 +185,8 @@ struct UsageReport {
         if let name = row.portName { json.member("ifname", name) }
         if let count = usage.portCount { json.member("ports", count) }
         write(usage.total, to: &json)
-        json.member("warnings") { $0.value(.array(row.warnings.map(JSONValue.string))) }
+        json.member("warnings") { $0.value(row.warnings.textsJSON) }
+        if let codes = row.warnings.codesJSON { json.member("warningCodes") { $0.value(codes) } }
         if query.listsPeriods {
             json.member("periods", objects: usage.details.periods.ranges) { $0.members(interval: $1) }
         }

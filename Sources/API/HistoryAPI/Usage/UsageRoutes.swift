@@ -10,6 +10,7 @@ internal import JSON
 internal import Labels
 internal import Monitors
 internal import QueryDistribution
+internal import ResponseCodes
 package import TrafficQueries
 internal import Transport
 
@@ -98,7 +99,9 @@ package struct UsageRoutes: Sendable {
         for warning in selection.warnings(aboutNamesChangedSinceThen: assignedNames) { request.warnings.add(warning) }
         if try request.count == nil, report.omitsRows, unlabeled.count < UsageQuery.countMax {
             request.warnings.add(
-                "only the first \(unlabeled.count) rows are listed by default; raise n to see any others")
+                .listTruncated,
+                "only the first \(unlabeled.count) rows are listed by default; raise n to see any others",
+                ["limit": unlabeled.count])
         }
         return report
     }
@@ -124,7 +127,8 @@ package struct UsageRoutes: Sendable {
         if request.text("step") != nil { query.step = try request.step(for: interval, seriesCount: 1) }
         if let text = request.text("sort") {
             guard let ranking = UsageQuery.Ranking(rawValue: text) else {
-                throw HTTPProblem.badRequest("sort=\(text): expected p95, mean, peak, bytes, utilization or growth")
+                throw HTTPProblem.invalidParameter(
+                    "sort", "sort=\(text): expected p95, mean, peak, bytes, utilization or growth")
             }
             query.ranking = ranking
         }
@@ -140,20 +144,27 @@ package struct UsageRoutes: Sendable {
         let query = report.query
         let rows = report.rows.map(\.usage)
         if rows.contains(where: { $0.total.volumeCoverage > 0 && $0.total.input.p95 == nil }) {
-            request.warnings.add("p95 and peak are null where the history has too few five-minute rates")
+            request.warnings.add(
+                .missingPercentiles, "p95 and peak are null where the history has too few five-minute rates")
         }
         if query.groups == nil, rows.count == UsageQuery.countMax {
-            request.warnings.add("only \(UsageQuery.countMax) ports are listed; request all in parts, as with part=1/8")
+            request.warnings.add(
+                .listTruncated, "only \(UsageQuery.countMax) ports are listed; request all in parts, as with part=1/8",
+                ["limit": UsageQuery.countMax])
         }
         let found = query.groups == nil ? rows.first?.portCount : nil
         if let found, let listed = query.filter.list?.values.joined().count, found < listed {
-            request.warnings.add("the sum has only \(found) of the \(listed) listed ports")
+            request.warnings.add(
+                .incompleteSum, "the sum has only \(found) of the \(listed) listed ports",
+                ["found": found, "listed": listed])
         }
         let coverage = rows.filter { $0.portCount != nil }.map(\.total.volumeCoverage).min() ?? 1
         if coverage < UsageReport.completeCoverage {
             request.warnings.add(
-                "the sum may be too low: the counters of its ports cover \(Int(100 * coverage)) % of the interval")
+                .lowCounterCoverage,
+                "the sum may be too low: the counters of its ports cover \(Int(100 * coverage)) % of the interval",
+                ["share": coverage])
         }
-        for text in UsageWarnings(rows.map(\.details.warnings)).texts { request.warnings.add(text) }
+        for warning in UsageWarnings(rows.map(\.details.warnings)).all { request.warnings.add(warning) }
     }
 }

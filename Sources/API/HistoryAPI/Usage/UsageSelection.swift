@@ -28,7 +28,7 @@ struct UsageSelection {
         query = unlabeled
         label = try request.text(Self.groupBy.name).map { text in
             if let name = LabelSelector.labelName(in: text), LabelSyntax.isName(name) { return name }
-            throw HTTPProblem.badRequest("groupBy=\(text): expected a label, such as label.provider")
+            throw HTTPProblem.invalidParameter("groupBy", "groupBy=\(text): expected a label, such as label.provider")
         }
         past = try await resolver.labels.past(of: request, during: query.interval)
         let groups =
@@ -39,7 +39,8 @@ struct UsageSelection {
             }
         guard let label else { return }
         guard groups.count <= Self.groupsMax else {
-            throw HTTPProblem.badRequest(
+            throw HTTPProblem.invalidParameter(
+                "groupBy",
                 "groupBy: '\(label)' has \(groups.count) values, but the limit is \(Self.groupsMax); add a label selector"
             )
         }

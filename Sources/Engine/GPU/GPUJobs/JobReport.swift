@@ -2,6 +2,7 @@
 
 package import FabricHealth
 package import History
+package import ResponseCodes
 
 package struct JobReport: Sendable {
     package let interval: Range<Int64>
@@ -19,11 +20,15 @@ package struct JobReport: Sendable {
     let environment: JobEnvironment
 
     /// What limits may have hidden.
-    package var warning: String? {
-        if isTruncated { return "there are too many RDMA addresses, ports or jobs, so the result is partial" }
+    package var warning: ResponseWarning? {
+        if isTruncated {
+            return ResponseWarning(
+                .truncated, "there are too many RDMA addresses, ports or jobs, so the result is partial")
+        }
         guard oneIn > 1 else { return nil }
         let count = jobs.count(where: \.mayHideCollisions)
         let collisions = count > 0 && isCurrent ? ", as may hash collisions of \(count) of \(jobs.count) jobs" : ""
-        return "1 in \(oneIn) RDMA samples was analyzed, so small jobs and their steps may be missing\(collisions)"
+        let text = "1 in \(oneIn) RDMA samples was analyzed, so small jobs and their steps may be missing\(collisions)"
+        return ResponseWarning(.downsampled, text, ["oneIn": oneIn])
     }
 }

@@ -8,6 +8,7 @@ package import Facts
 internal import History
 package import Labels
 internal import QueryDistribution
+package import ResponseCodes
 internal import ShardEngine
 internal import Supervision
 
@@ -15,7 +16,7 @@ extension LabelMonitor {
     package struct Past: Sendable {
         /// nil if only the current state is available.
         package var network: PastNetwork?
-        package var warning: String?
+        package var warning: ResponseWarning?
 
         package static let current = Past()
     }
@@ -27,7 +28,8 @@ extension LabelMonitor {
         guard queries.now.nanoseconds > 0 else { return .current }
         await waitForFacts()
         guard let table = latest?.table, let loaded = facts.loaded else {
-            return Past(warning: "the current labels, links and hosts are used, because earlier ones are not loaded")
+            let text = "the current labels, links and hosts are used, because earlier ones are not loaded"
+            return Past(warning: ResponseWarning(.currentFacts, text))
         }
         let moved = await queries.history.identities().uses.filter(\.hasMoved)
         let network = PastNetwork(
@@ -36,7 +38,10 @@ extension LabelMonitor {
         let reason =
             network.precedes(.truncated)
             ? "the oldest were deleted at their size limit" : facts.incompleteness(during: interval)
-        return Past(network: network, warning: reason.map { "earlier labels, links and hosts may be missing: \($0)" })
+        let warning = reason.map {
+            ResponseWarning(.missingFacts, "earlier labels, links and hosts may be missing: \($0)")
+        }
+        return Past(network: network, warning: warning)
     }
 
     /// By the ifIndex of each time; empty while the facts are not loaded.

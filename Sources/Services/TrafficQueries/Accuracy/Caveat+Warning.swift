@@ -52,4 +52,12 @@ extension Caveat {
         case .staleRoutes(let name): coded(.staleRoutes, ["neighbor": name])
         }
     }
+
+    /// For one side of a comparison; nil if the margins of its changes allow for it.
+    func warning(about side: String) -> ResponseWarning? {
+        guard let text = text(about: side) else { return nil }
+        var warning = warning
+        warning.text = text
+        return warning
+    }
 }

@@ -9,6 +9,7 @@ package import Bytes
 internal import FlowLanguage
 package import History
 internal import QueryScope
+package import ResponseCodes
 
 package struct TrafficComparison {
     package struct Side {
@@ -78,28 +79,32 @@ package struct TrafficComparison {
     package var total: RateComparison.Change? { dimensions.first?.rates.total }
 
     /// The comparison is complete if there are none.
-    package func warnings(naming name: (IPAddress) -> String) -> [String] {
+    package func warnings(naming name: (IPAddress) -> String) -> [ResponseWarning] {
         var found = warnings(about: "baseline", before, name) + warnings(about: "interval", during, name)
-        found += queryCaveats.compactMap { $0.text(about: "comparison") }
+        found += queryCaveats.compactMap { $0.warning(about: "comparison") }
         if dimensions.contains(where: \.rates.isTruncated) {
-            found.append(
-                "Only the largest \(Self.depth) entries of each list were compared, so some changes may be missing")
+            let text =
+                "Only the largest \(Self.depth) entries of each list were compared, so some changes may be missing"
+            found.append(ResponseWarning(.truncated, text))
         }
         return found
     }
 
-    private func warnings(about title: String, _ side: Side, _ name: (IPAddress) -> String) -> [String] {
-        guard side.result.seconds > 0 else { return ["Nothing was recorded in the \(title)"] }
-        var found: [String] = []
+    private func warnings(about title: String, _ side: Side, _ name: (IPAddress) -> String) -> [ResponseWarning] {
+        guard side.result.seconds > 0 else {
+            return [ResponseWarning(.nothingRecorded, "Nothing was recorded in the \(title)")]
+        }
+        var found: [ResponseWarning] = []
         if side.result.gaps.reduce(0, { $0 + $1.interval.count }) > side.query.interval.count / Self.negligibleGapParts
         {
-            found.append("The history has gaps in the \(title), which may appear as changes")
+            found.append(ResponseWarning(.gaps, "The history has gaps in the \(title), which may appear as changes"))
         }
-        found += side.results[0].caveats.compactMap { $0.text(about: title) }
+        found += side.results[0].caveats.compactMap { $0.warning(about: title) }
         if let cause = side.result.coverage.gaps.text(naming: name) {
-            found.append("\(cause) in the \(title), which may hide changes")
+            found.append(ResponseWarning(.silentAgent, "\(cause) in the \(title), which may hide changes"))
         } else if side.result.coverage.isPartial, let agent = traffic.silentSwitches(in: side.query).first {
-            found.append("\(name(agent)) stopped sending sFlow in the \(title), which may appear as changes")
+            let text = "\(name(agent)) stopped sending sFlow in the \(title), which may appear as changes"
+            found.append(ResponseWarning(.silentAgent, text))
         }
         return found
     }

@@ -13,6 +13,7 @@ package import Monitors
 internal import NetworkModel
 internal import QueryDistribution
 package import QueryScope
+internal import ResponseCodes
 internal import SFlow
 
 package struct RecordedTraffic {
@@ -70,13 +71,14 @@ package struct RecordedTraffic {
                 "the history is disabled, so flows, paths and drop reasons are not available: remove --history-memory 0"
             return .members(["enabled": .bool(false), "warning": .string(warning)])
         }
-        let warnings = caveats.map { JSONValue.string($0.text) }
+        let warnings = caveats.map(\.warning)
         return recorded.map {
             .members([
                 "enabled": .bool(true), "from": .time(interval.lowerBound), "to": .time(interval.upperBound),
                 "recordedSeconds": .number($0.seconds), "complete": .bool(isComplete && warnings.isEmpty),
                 "oneIn": .count($0.oneIn),
-                "truncated": isTruncated ? .bool(true) : nil, "warnings": warnings.isEmpty ? nil : .array(warnings),
+                "truncated": isTruncated ? .bool(true) : nil, "warnings": warnings.isEmpty ? nil : warnings.textsJSON,
+                "warningCodes": warnings.codesJSON,
             ])
         }
     }
