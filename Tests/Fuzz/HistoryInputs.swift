@@ -163,7 +163,7 @@ func fuzzHistoryRequest(_ input: [UInt8]) {
     let again: AnyHistoryRequest? = try? AnyHistoryRequest(wireBytes: message.encoded(.tagged), .tagged)
     check(again != nil, "a request can be written and read again")
     func respond(to request: some HistoryRequest, _ store: HistoryStore) {
-        _ = try? StoreHost(store: store).respondNow(to: request)
+        _ = try? StoreNode(store: store).respondNow(to: request)
     }
     HistoryFiles.intact.open(for: .complete) { respond(to: message.request, $0) }
 }
@@ -304,11 +304,11 @@ private enum StoredQuery: CaseIterable {
 
 private func makeCoordinator(for store: HistoryStore) -> HistoryCoordinator {
     HistoryCoordinator(
-        nodes: { [StoreHost(store: store)] }, now: { recorded.upperBound }, context: QueryContext(.request))
+        nodes: { [StoreNode(store: store)] }, now: { recorded.upperBound }, context: QueryContext(.request))
 }
 
 /// Responds as a worker does, through messages.
-private struct StoreHost: HistoryNode {
+private struct StoreNode: HistoryNode {
     let store: HistoryStore
 
     func respond<Request: HistoryRequest>(to request: Request, as _: QueryClass) async throws -> Request.Response {

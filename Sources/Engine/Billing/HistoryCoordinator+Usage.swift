@@ -1,4 +1,4 @@
-// Runs a query for the usage of ports on all hosts. It always reads five-minute rates, whatever that costs.
+// Runs a query for the usage of ports on all sources. It always reads five-minute rates, whatever that costs.
 
 internal import Bytes
 package import History
@@ -19,9 +19,9 @@ extension HistoryCoordinator {
         }
         let entire = try Steps(query.interval, step: nil)
         let steps = try query.step.map { try Steps(query.interval, step: $0) }
-        // A gap is stored by the host that has its end.
+        // A gap is stored by the source that has its end.
         let end = min(query.interval.upperBound + CounterGap.lengthMax, historyTimeMax)
-        // Rates are rounded by the hour, so the hosts of an entire hour must be known.
+        // Rates are rounded by the hour, so the sources of an entire hour must be known.
         let start: Int64 = PortHour.interval(at: query.interval.lowerBound).lowerBound
         // An interruption just before that hour costs its first poll.
         let surveyed: Range<Int64> = max(0, start - PortHour.slotLength)..<end
@@ -111,7 +111,7 @@ private struct UsageRun {
     }
 
     private func splitHours(_ sources: PortSources, _ steps: Steps, _ filter: PortFilter) -> SplitHours {
-        SplitHours(sources.parts.map { ($0.host, scan($0.selection, steps, filter)) }, held: plan.held, now: now)
+        SplitHours(sources.parts.map { ($0.source, scan($0.selection, steps, filter)) }, held: plan.held, now: now)
     }
 
     private func row(of sum: UsageSum, selection: DatedSelection?) -> UsageRow {
@@ -166,15 +166,15 @@ private struct UsageRun {
     private mutating func rows(_ steps: Steps, _ filter: PortFilter, count: Int) async throws -> [UsageRow] {
         let ranking = UsageRanking(figure: query.ranking, count: count)
         let sources = PortSources(plan.parts)
-        let exclusive = try await rowsByHost(sources.exclusive, steps, filter, ranking)
+        let exclusive = try await rowsBySource(sources.exclusive, steps, filter, ranking)
         if ranking.isBoundedByParts, steps.count == 1, query.facts == nil {
-            // As in `PortRanking`, the hosts nominate candidates, which usually saves the tallies of all other ports.
+            // As in `PortRanking`, the sources nominate candidates, which usually saves the tallies of all other ports.
             let candidateCount = min(2 * count + UsageRun.spareCandidates, UsageQuery.countMax)
             let nomination = UsageRanking(figure: query.ranking, count: candidateCount, putsUnknownFirst: true)
-            let ofHosts: [UsageRow] = try await rowsByHost(sources.spread, steps, filter, nomination)
+            let ofSources: [UsageRow] = try await rowsBySource(sources.spread, steps, filter, nomination)
             let ofSplitHours: [UsageRow] = try await mergedRows(
                 sources.spread, steps, filter, nomination, onlySplitHours: true)
-            let nominated: [UsageRow] = nomination.top(ofHosts + ofSplitHours)
+            let nominated: [UsageRow] = nomination.top(ofSources + ofSplitHours)
             let candidates = try await mergedRows(sources.spread, steps, filter.limited(to: nominated), ranking)
             let top = ranking.top(exclusive + candidates)
             guard nominated.count == candidateCount, let bound = nominated.last else { return top }
@@ -183,14 +183,14 @@ private struct UsageRun {
         return ranking.top(exclusive + (try await mergedRows(sources.spread, steps, filter, ranking)))
     }
 
-    /// A port has a row for each host that has a part of its history.
-    private mutating func rowsByHost(
+    /// A port has a row for each source that has a part of its history.
+    private mutating func rowsBySource(
         _ sources: PortSources, _ steps: Steps, _ filter: PortFilter, _ ranking: UsageRanking
     ) async throws -> [UsageRow] {
         var rows: [UsageRow] = []
         try await sources.gather { [self] part in
             let scan = scan(part.selection, steps, filter)
-            return try await part.host.respond(to: UsageRowsRequest(scan: scan, ranking: ranking))
+            return try await part.source.respond(to: UsageRowsRequest(scan: scan, ranking: ranking))
         } merge: { response in
             guard response.result.allSatisfy({ $0.figures.count == steps.count }) else {
                 throw HistoryError.invalidResponse
@@ -209,9 +209,9 @@ private struct UsageRun {
         var pending = [AgentPartition.all]
         let hours: SplitHours = splitHours(sources, steps, filter)
         while let partition = pending.popLast() {
-            let ofHosts: PortTallies? =
+            let ofSources: PortTallies? =
                 onlySplitHours ? PortTallies() : try await tallies(sources, steps, filter, in: partition)
-            if let ofHosts, let tallies = try await adding(hours, to: ofHosts, in: partition) {
+            if let ofSources, let tallies = try await adding(hours, to: ofSources, in: partition) {
                 rows = ranking.top(rows + tallies.rows(steps, ranking))
             } else {
                 pending += partition.halves
@@ -225,10 +225,10 @@ private struct UsageRun {
         _ sources: PortSources, _ steps: Steps, _ filter: PortFilter, in partition: AgentPartition
     ) async throws -> PortTallies? {
         var all = PortTallies()
-        // One host at a time, so that the memory does not grow with their number.
+        // One source at a time, so that the memory does not grow with their number.
         for part in sources.parts {
             let scan = scan(part.selection, steps, filter)
-            let response = try await part.host.respond(to: UsageTalliesRequest(scan: scan, partition: partition))
+            let response = try await part.source.respond(to: UsageTalliesRequest(scan: scan, partition: partition))
             if partition.canSplit, response.report.isTruncated || all.isFull(steps) { return nil }
             report.merge(response.report)
             try all.merge(response.result, steps)

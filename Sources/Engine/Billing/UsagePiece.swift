@@ -23,7 +23,7 @@ struct UsagePiece {
     /// The times of the hour that are read, whatever the query selects of them.
     let read: Intervals
     var isGap = false
-    /// Whether another host's polls of the same times are a piece of their own.
+    /// Whether another source's polls of the same times are a piece of their own.
     var isUnmerged = false
     /// The index of its sum.
     var group = 0

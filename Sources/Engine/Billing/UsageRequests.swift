@@ -1,4 +1,5 @@
-// The usage of single ports. A host ranks the ports whose entire history it has, and sends tallies for the others.
+// The usage of single ports. A history source ranks the ports whose entire history it has, and sends tallies for the
+// others.
 
 internal import Bytes
 internal import History
@@ -21,7 +22,7 @@ struct PortTallies: Sendable {
     private var agents: [IPAddress: Int] = [:]
     private var lastAgent: (address: IPAddress, number: Int)?
 
-    /// The memory of a scan, and the size of what a host may send.
+    /// The memory of a scan, and the size of what a history source may send.
     static let scanBytesMax = 64 << 20, messageBytesMax = 32 << 20
 
     init() {}

@@ -7,7 +7,7 @@ internal import Labels
 
 /// Where a scan gets its pieces.
 enum UsageSource {
-    /// On a host.
+    /// On a history source.
     case history(ScanContext)
     /// On the coordinator.
     case splitHour(MergedHour)

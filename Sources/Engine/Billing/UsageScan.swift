@@ -11,12 +11,12 @@ struct UsageScan: Sendable {
     let steps: Steps
     let filter: PortFilter
 
-    /// By shard: the times that no host holds.
+    /// By shard: the times that no source holds.
     let unheld: [Intervals]
     /// It is set if each byte must count once. Groups then have the addresses and ifIndexes of their time.
     var lags: DatedLAGs?
     var listsPeriods = false
-    /// The first slot that any host holds.
+    /// The first slot that any source holds.
     var recordedSince: Int64 = 0
     /// By shard: the hours with a move in which polls count entirely.
     var undividedHours: [Int: Intervals] = [:]
@@ -101,8 +101,8 @@ struct UsageScan: Sendable {
         }
     }
 
-    /// Calls `body` with the selected pieces of the gaps that this host counts. Gaps that cannot be read only lower the
-    /// coverage.
+    /// Calls `body` with the selected pieces of the gaps that this source counts. Gaps that cannot be read only lower
+    /// the coverage.
     func readGaps(
         _ context: ScanContext, during wanted: Range<Int64>, of listed: Set<IPAddress>?, in partition: AgentPartition,
         _ agents: inout ScannedAgents, isCancelled: () -> Bool, _ body: (UsagePiece, CounterGap) -> Void
@@ -130,7 +130,7 @@ struct UsageScan: Sendable {
 }
 
 extension ScannedAgent {
-    /// Whether this host counts a gap, which its replicas have too, and both ends belong to one port.
+    /// Whether this source counts a gap, which its replicas have too, and both ends belong to one port.
     fileprivate func owns(_ gap: CounterGap) -> Bool {
         let resumed = gap.interval.upperBound + PortPoint.millisecond
         let isOnePort: Bool = past?.isSamePort(gap.ifIndex, at: gap.interval.lowerBound, and: resumed) ?? true

@@ -5,7 +5,7 @@ internal import History
 internal import Labels
 internal import Wire
 
-/// What one host has of a sum.
+/// What one history source has of a sum.
 struct PartialUsageSum: Sendable {
     /// Empty if it has none of the ports.
     var slots: [SlotSum] = []

@@ -15,7 +15,7 @@ struct SlotRates {
     /// Whether only the volume is known; see ``CounterGap``.
     var isGap = false
 
-    /// Only such a part counts as a five-minute rate, so a slot that two hosts or steps share counts once.
+    /// Only such a part counts as a five-minute rate, so a slot that two sources or steps share counts once.
     var isMostOfSlot: Bool { seconds > PortHour.slotSeconds / 2 }
 }
 

@@ -28,7 +28,7 @@ package final class HistoryStorageMonitor: Sendable {
         }
     }
 
-    /// Has the hosts store the cluster's ID and its outages with their data.
+    /// Has the nodes store the cluster's ID and its outages with their data.
     package var provenanceJob: Job {
         Job("history-provenance", every: .seconds(5), .leaderOnly) { [history] _ in
             do { try await history.distributeProvenance() } catch HistoryError.busy {
@@ -39,10 +39,10 @@ package final class HistoryStorageMonitor: Sendable {
 
     package var dependencies: [Dependency] {
         let healths = healths.withLock { $0 }
-        let ofHosts: [Dependency] = StorageKind.allCases.compactMap { kind in
+        let ofNodes: [Dependency] = StorageKind.allCases.compactMap { kind in
             healths[kind].map { Dependency(.historyStorage, kind.rawValue, outcome: $0.outcome) }
         }
-        return ofHosts + [Dependency(.historyStorage, Self.facts, outcome: factCapacity().outcome)]
+        return ofNodes + [Dependency(.historyStorage, Self.facts, outcome: factCapacity().outcome)]
     }
 }
 

@@ -74,7 +74,7 @@ package final class ClusterView: Sendable {
         var newest: ShardMap?
         var hosts = HostSet(hosts: [], shardCount: 0)
         var clients: [ShardMap.Worker: PeerClient] = [:]
-        var historyHosts: [ShardMap.Worker: RemoteHistoryNode] = [:]
+        var historyNodes: [ShardMap.Worker: RemoteHistoryNode] = [:]
         /// By address.
         var departing: [String: DepartingHistoryNode] = [:]
         var snapshot: ClusterSnapshot?
@@ -108,9 +108,9 @@ package final class ClusterView: Sendable {
         }
     }
     /// All workers, also those without shards: history does not move.
-    package var historyHosts: [any HistoryNode] {
+    package var historyNodes: [any HistoryNode] {
         state.withLock { state in
-            let present: [any HistoryNode] = (state.map?.workers ?? []).compactMap { state.historyHosts[$0] }
+            let present: [any HistoryNode] = (state.map?.workers ?? []).compactMap { state.historyNodes[$0] }
             return present + state.departing.values.filter { !$0.isGone }
         }
     }
@@ -204,12 +204,12 @@ package final class ClusterView: Sendable {
             let addresses = Set(map.workers.map(\.address))
             state.departing = state.departing.filter { !$0.value.isGone && !addresses.contains($0.key) }
             for worker in formerWorkers where !addresses.contains(worker.address) {
-                state.departing[worker.address] = state.historyHosts[worker].map(DepartingHistoryNode.init)
+                state.departing[worker.address] = state.historyNodes[worker].map(DepartingHistoryNode.init)
             }
             state.clients = clients
-            state.historyHosts = state.historyHosts.filter { clients[$0.key] != nil }
-            for (worker, client) in clients where state.historyHosts[worker] == nil {
-                state.historyHosts[worker] = RemoteHistoryNode(client: client, name: worker.name)
+            state.historyNodes = state.historyNodes.filter { clients[$0.key] != nil }
+            for (worker, client) in clients where state.historyNodes[worker] == nil {
+                state.historyNodes[worker] = RemoteHistoryNode(client: client, name: worker.name)
             }
             state.hosts = HostSet(
                 hosts: map.primaries.compactMap { worker, shards in

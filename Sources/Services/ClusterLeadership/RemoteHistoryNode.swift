@@ -1,4 +1,4 @@
-// A worker's history as a host for queries. Each request is a stream of its own.
+// A worker's history as a source for queries. Each request is a stream of its own.
 
 internal import ClusterRPC
 internal import History
@@ -73,7 +73,7 @@ final class RemoteHistoryNode: HistoryNode {
 
 /// A worker that has just left the map. It serves its history until it has uploaded the rest and exits.
 final class DepartingHistoryNode: HistoryNode {
-    private let host: RemoteHistoryNode
+    private let node: RemoteHistoryNode
     private let since = ContinuousClock.now
     /// A worker that has left because it failed must not delay further queries.
     private let hasFailed = Atomic(false)
@@ -81,16 +81,16 @@ final class DepartingHistoryNode: HistoryNode {
     /// Longer than a worker waits for that upload.
     static let lifetime = Duration.seconds(20)
 
-    init(_ host: RemoteHistoryNode) { self.host = host }
+    init(_ node: RemoteHistoryNode) { self.node = node }
 
-    var nodeName: String? { host.name }
+    var nodeName: String? { node.name }
     var isDeparting: Bool { true }
     var isGone: Bool { hasFailed.load(ordering: .relaxed) || since.duration(to: .now) > Self.lifetime }
 
     func respond<Request: HistoryRequest>(to request: Request, as queryClass: QueryClass) async throws
         -> Request.Response
     {
-        do { return try await host.respond(to: request, as: queryClass) } catch let error as HostUnavailable {
+        do { return try await node.respond(to: request, as: queryClass) } catch let error as HostUnavailable {
             hasFailed.store(true, ordering: .relaxed)
             throw error
         }

@@ -1,5 +1,5 @@
-// The history of this process as a host for queries. It supplies what scans need of the live state: the agents' names,
-// the topology, the routes and the flow environment.
+// The history of this process as a source for queries. It supplies what scans need of the live state: the agents'
+// names, the topology, the routes and the flow environment.
 
 internal import AgentRecords
 package import BGP
@@ -62,8 +62,8 @@ package final class LocalHistoryNode: HistoryNode {
         return try await scan(service.store, for: request, as: queryClass)
     }
 
-    /// A host for a history that is no longer being recorded. It uses this one's threads and live state.
-    package func host(ofEnded store: HistoryStore) -> any HistoryNode { EndedHistory(store: store, live: self) }
+    /// A node for a history that is no longer being recorded. It uses this one's threads and live state.
+    package func node(ofEnded store: HistoryStore) -> any HistoryNode { EndedHistory(store: store, live: self) }
 
     private struct EndedHistory: HistoryNode {
         let store: HistoryStore

@@ -304,7 +304,7 @@ import Testing
         #expect(try await replica.read(0..<150, needsPayload: true) == (90, true))
     }
 
-    @Test func anArchiveCountsAsManyKeysAsItsHost() async throws {
+    @Test func anArchiveCountsAsManyKeysAsItsNode() async throws {
         try archive(0..<2200)
         let definition = HistoryFlowsQuery().definition
         var query = HistoryFlowsQuery(definition, agents: .all, interval: start..<start + 2200 * second)

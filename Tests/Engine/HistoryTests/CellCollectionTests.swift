@@ -1,4 +1,4 @@
-// Hosts that send only some of their cells give the same ranking as all cells do.
+// Sources that send only some of their cells give the same ranking as all cells do.
 
 import Bytes
 import FlowLanguage
@@ -11,7 +11,7 @@ import Wire
 @testable import History
 
 /// Has counted these values, by key.
-private final class CountedHost: HistorySource {
+private final class CountedSource: HistorySource {
     private let table = CellTable(.rate, keyCount: 1, hasOrigins: true)
     let sent = Atomic(0)
 
@@ -31,7 +31,7 @@ private final class CountedHost: HistorySource {
 
     func respond<Request: HistoryRequest>(to request: Request) async throws -> Request.Response {
         let received = try CellsRequest(wireBytes: request.wireBytes)
-        let chosen = ChosenCells(of: table, received.choice, isOnlyHost: received.isOnlyHost)
+        let chosen = ChosenCells(of: table, received.choice, isOnlySource: received.isOnlySource)
         sent.add(chosen.cells.index.count, ordering: .relaxed)
         return try Request.Response(wireBytes: Scanned(report: ScanReport(), result: chosen).wireBytes)
     }
@@ -43,9 +43,9 @@ private final class CountedHost: HistorySource {
     /// - Returns: the number of cells that were sent.
     @discardableResult
     private func expectExactRanking(of values: [[Int]], count: Int) async throws -> Int {
-        let hosts = values.map { CountedHost($0) }
+        let sources = values.map { CountedSource($0) }
         let selection = Selection(agents: .all, times: [Intervals()])
-        let parts: [ScanPlan.Part] = hosts.map { (PlannedSource($0, reading: selection), selection) }
+        let parts: [ScanPlan.Part] = sources.map { (PlannedSource($0, reading: selection), selection) }
         let definition = FlowDefinition(keys: [], value: "bytes")
         let scan = FlowScan(definition: definition, grouping: .none, isEdge: false, isCore: false, source: nil)
         let cells = try await CellCollection(scan, .rate, largest: count, from: parts).cells
@@ -53,7 +53,7 @@ private final class CountedHost: HistorySource {
         let sums = values[0].indices.map { key in Double(values.reduce(0) { $0 + $1[key] }) }.sorted(by: >)
         #expect(ranking.top.map(\.value) == Array(sums.prefix(count)))
         #expect(ranking.sumOfRest.value + (cells.omitted?.value(0) ?? 0) == sums.dropFirst(count).reduce(0, +))
-        return hosts.reduce(0) { $0 + $1.sent.load(ordering: .relaxed) }
+        return sources.reduce(0) { $0 + $1.sent.load(ordering: .relaxed) }
     }
 
     @Test(arguments: [0, 1, 20])
@@ -63,9 +63,9 @@ private final class CountedHost: HistorySource {
         #expect(try await expectExactRanking(of: values, count: count) < Self.keyCount)
     }
 
-    @Test func theLargestSumMayBeSmallAtEveryHost() async throws {
-        let values = (0..<3).map { host in
-            (0..<Self.keyCount).map { key in key == 0 ? 9_000 : key % 5 == host ? 10_000 + key : 1 }
+    @Test func theLargestSumMayBeSmallAtEverySource() async throws {
+        let values = (0..<3).map { source in
+            (0..<Self.keyCount).map { key in key == 0 ? 9_000 : key % 5 == source ? 10_000 + key : 1 }
         }
         try await expectExactRanking(of: values, count: 2)
     }
@@ -74,20 +74,20 @@ private final class CountedHost: HistorySource {
     func onlyTheBestCellOfEachKeyIsRetained(mode: HistoryFlowsQuery.Mode) async throws {
         var random = SeededGenerator(seed: 1)
         let keyCount = 200
-        // Agent 1 has moved, so two hosts have parts of its cells. Many values are equal.
+        // Agent 1 has moved, so two sources have parts of its cells. Many values are equal.
         var selection = Selection(agents: .all, times: Array(repeating: Intervals(), count: 4_096))
         selection.sharedShards = [selection.shard(of: IPAddress(v4: 1))]
-        let hosts = [4, 1, 2, 1, 3, 5].map { (agent: UInt32) in
+        let sources = [4, 1, 2, 1, 3, 5].map { (agent: UInt32) in
             let values = (0..<keyCount).map { _ in Int.random(in: 1...4, using: &random) }
-            return CountedHost(values, at: CellOrigin(agent: IPAddress(v4: agent), kind: .numbered))
+            return CountedSource(values, at: CellOrigin(agent: IPAddress(v4: agent), kind: .numbered))
         }
         let definition = FlowDefinition(keys: [], value: "bytes")
         var scan = FlowScan(definition: definition, grouping: .source, isEdge: false, isCore: false, source: nil)
         scan.keptCell = mode == .max ? .largest : .smallest
         let best = try await CellCollection(
-            scan, .rate, largest: nil, from: hosts.map { (PlannedSource($0, reading: selection), selection) }
+            scan, .rate, largest: nil, from: sources.map { (PlannedSource($0, reading: selection), selection) }
         ).cells
-        let all = hosts.reduce(into: FlowCells(.rate)) { $0.merge($1.cells) }
+        let all = sources.reduce(into: FlowCells(.rate)) { $0.merge($1.cells) }
         func flows(_ cells: FlowCells) -> [String] {
             FlowRanking(cells, mode: mode, count: keyCount).top.map {
                 "\(cells.index.key($0.cell)) \(cells.index.origin($0.cell).agent) \($0.value)"

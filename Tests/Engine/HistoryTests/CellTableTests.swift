@@ -101,9 +101,9 @@ import Vectors
     func aShardThatHasMovedKeepsAllCells(seed: UInt64, kept: FlowScan.KeptCell) throws {
         func shard(_ agent: Int) -> Int { Selection.shard(of: IPAddress(v4: UInt32(agent)), count: Self.shardCount) }
         let samples = samples(400, agents: 6, seed: seed)
-        let byHost = Dictionary(grouping: samples.indices) { $0 >= 200 && shard(samples[$0].agent) == shard(1) }
+        let byNode = Dictionary(grouping: samples.indices) { $0 >= 200 && shard(samples[$0].agent) == shard(1) }
         var merged = FlowCells(.rate)
-        for indices in byHost.values {
+        for indices in byNode.values {
             let history = history(of: indices.map { samples[$0] })
             merged.merge(try cells(of: history, countMax: 1_000, keeping: kept, shared: [shard(1)]))
         }

@@ -45,11 +45,11 @@ private func queries(in interval: Range<Int64>) -> [UsageQuery] {
 }
 
 /// Lists no hours with polls, so that all hours are divided by time.
-private struct HostWithoutPolls: HistoryNode {
-    let host: any HistorySource
+private struct NodeWithoutPolls: HistoryNode {
+    let source: any HistorySource
 
     func respond<Request: HistoryRequest>(to request: Request, as _: QueryClass) async throws -> Request.Response {
-        let response: Request.Response = try await host.respond(to: request)
+        let response: Request.Response = try await source.respond(to: request)
         guard var survey = response as? Survey else { return response }
         survey.hoursWithPolls = Intervals()
         return survey as? Request.Response ?? response
@@ -57,10 +57,10 @@ private struct HostWithoutPolls: HistoryNode {
 }
 
 extension PolledCluster {
-    fileprivate func rows(_ query: UsageQuery, of hosts: [RecordedHistory]) async throws
+    fileprivate func rows(_ query: UsageQuery, of nodes: [RecordedHistory]) async throws
         -> [UsageRow]
     {
-        try await coordinator(of: hosts).with(QueryContext(.request, facts: facts)).usage(query).rows
+        try await coordinator(of: nodes).with(QueryContext(.request, facts: facts)).usage(query).rows
     }
 
     /// Compares single ports, a sum and bills.
@@ -184,10 +184,10 @@ extension PolledCluster {
     @Test(arguments: seeds(4)) func hoursWithoutPollsAreDividedByTime(seed: UInt64) async throws {
         let cluster = PolledCluster(seed: seed, replicas: 2, workersWithoutPolls: 4)
         let query = UsageQuery(agents: .all, interval: origin..<cluster.now)
-        let hosts: [any HistoryNode] = RecordedHistory.coordinator(cluster.workers).hosts().map(HostWithoutPolls.init)
+        let nodes: [any HistoryNode] = RecordedHistory.coordinator(cluster.workers).sources().map(NodeWithoutPolls.init)
         let now: Int64 = cluster.now
         let before: [UsageRow] = try await HistoryCoordinator(
-            nodes: { hosts }, now: { now }, context: QueryContext(.request)
+            nodes: { nodes }, now: { now }, context: QueryContext(.request)
         ).usage(query).rows
         #expect(before.count == PolledCluster.agents.count * PolledSwitch.ifIndexes.count)
         #expect(try await cluster.rows(query, of: cluster.workers).map(\.figures) == before.map(\.figures))

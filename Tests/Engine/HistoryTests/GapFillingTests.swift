@@ -15,11 +15,11 @@ import Wire
     private let restarted = RecordedHistory(), interim = RecordedHistory()
 
     private func pass(to time: Int64) {
-        for host in [restarted, interim] { host.pass(to: time) }
+        for node in [restarted, interim] { node.pass(to: time) }
     }
 
     /// The port receives a megabyte per second.
-    private func poll(_ number: Int64, at host: RecordedHistory, isFirst: Bool, delay: Int64 = 0) {
+    private func poll(_ number: Int64, at node: RecordedHistory, isFirst: Bool, delay: Int64 = 0) {
         let arrival: Int64 = origin + number * period + delay
         pass(to: arrival)
         var values = PortPoint.Values.zero
@@ -27,16 +27,16 @@ import Wire
         let reading = PortReading(
             ifIndex: 1, interval: period, values: values, octets: SIMD2(UInt64(number) * 30_000_000, 0),
             followsGap: isFirst)
-        host.record([PortPoint(poll: reading, at: arrival)], of: agent, at: arrival)
+        node.record([PortPoint(poll: reading, at: arrival)], of: agent, at: arrival)
         guard let checkpoint = Checkpoint(reading, at: arrival, uptime: 86_400_000) else { return }
         var payload = Buffer()
         payload.append(checkpoint)
         let entry = Entry(arrival: arrival, agent: agent, payloadBytes: payload.count)
-        host.recorder.append(entry, to: Layer.checkpoints) { output in payload.withBytes { output.put($0) } }
+        node.recorder.append(entry, to: Layer.checkpoints) { output in payload.withBytes { output.put($0) } }
     }
 
     @Test(arguments: [false, true]) func aPollThatArrivedLateIsNoGap(isLost: Bool) async throws {
-        for host in [restarted, interim] { host.store.setShardCount(1) }
+        for node in [restarted, interim] { node.store.setShardCount(1) }
         pass(to: origin)
         restarted.store.beginOwnership([0], .original)
         for number in Int64(1)...3 { poll(number, at: restarted, isFirst: number == 1) }

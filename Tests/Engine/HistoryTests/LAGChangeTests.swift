@@ -112,10 +112,10 @@ import Wire
 
     @Test func aLeaderReadsEachChangeOnceAndAgainAfterARestart() async throws {
         poll([(.alone, 5), (.member(of: 100), 5)])
-        let host: FactStore = try #require(RecordedHistory.coordinator([history]).factHosts.first)
-        let page: LAGChangePage = try await host.lagChanges(after: LAGChangeCursor())
+        let store: FactStore = try #require(RecordedHistory.coordinator([history]).factStores.first)
+        let page: LAGChangePage = try await store.lagChanges(after: LAGChangeCursor())
         #expect(page.changes == [change(from: nil, since: 0, to: 100, at: 5)])
-        #expect(try await host.lagChanges(after: page.end).changes.isEmpty)
+        #expect(try await store.lagChanges(after: page.end).changes.isEmpty)
 
         var restored = AgentProfiles()
         try restored.restore(ports: history.store.profiles.storedPorts)

@@ -77,25 +77,25 @@ struct PolledCluster {
         for (time, event) in events.filter({ $0.time < now }).sorted(by: { $0.time < $1.time }) {
             apply(event, at: time)
         }
-        for host in workers + [server] {
-            host.pass(to: now)
-            let maintenance = HistoryMaintenance(host.store)
+        for node in workers + [server] {
+            node.pass(to: now)
+            let maintenance = HistoryMaintenance(node.store)
             for _ in 0..<4 { maintenance.run() }
-            host.store.compact()
+            node.store.compact()
         }
     }
 
     var facts: KnownPortNames { KnownPortNames(byAgent: switches.mapValues(\.names)) }
 
-    func coordinator(of hosts: [RecordedHistory]) -> HistoryCoordinator {
+    func coordinator(of nodes: [RecordedHistory]) -> HistoryCoordinator {
         let identities = IdentityHistory(switches.mapValues(\.past).filter { !$0.value.isEmpty })
-        return RecordedHistory.coordinator(hosts, now: now, identities: identities)
+        return RecordedHistory.coordinator(nodes, now: now, identities: identities)
     }
 
     /// Afterwards only the usage layer has the first two hours.
     func evictPolls() {
-        for host in workers + [server] {
-            host.store.state.withLock { state in
+        for node in workers + [server] {
+            node.store.state.withLock { state in
                 for layer in Layer.ports { while state.layers[layer].oldest != nil { state.evict(from: layer) } }
             }
         }
@@ -160,7 +160,7 @@ struct PolledCluster {
     private static func shard(of agent: IPAddress) -> Int { Selection.shard(of: agent, count: shardCount) }
 
     private func apply(_ event: Event, at time: Int64) {
-        for host in workers + [server] { host.wait(until: time) }
+        for node in workers + [server] { node.wait(until: time) }
         switch event {
         case .begin(let ownership):
             workers[ownership.worker].store.beginOwnership(
@@ -172,8 +172,8 @@ struct PolledCluster {
         case .poll(let agent, let poll):
             let receivers: [Ownership] = receivers(of: agent, at: time)
             let hasServer: Bool = !receivers.isEmpty || loss == .ofPolls
-            for host in receivers.map({ workers[$0.worker] }) + (hasServer ? [server] : []) {
-                host.store.update(poll.profile, of: agent, since: poll.namesSince)
+            for node in receivers.map({ workers[$0.worker] }) + (hasServer ? [server] : []) {
+                node.store.update(poll.profile, of: agent, since: poll.namesSince)
             }
             guard let previous = poll.points.first?.interval.lowerBound else { return }
             if hasServer { server.record(poll.points, of: agent, at: time) }

@@ -16,9 +16,9 @@ import Testing
     private let former = RecordedHistory(), owner = RecordedHistory()
 
     init() {
-        for host in [former, owner] {
-            host.store.setShardCount(2)
-            host.pass(to: origin)
+        for node in [former, owner] {
+            node.store.setShardCount(2)
+            node.pass(to: origin)
         }
         former.store.beginOwnership([0, 1], .original)
         name([1: "acme", 2: "spare"], at: former, since: 0)
@@ -29,15 +29,15 @@ import Testing
 
     private func time(_ seconds: Int64) -> Int64 { origin + seconds * second }
 
-    private func name(_ ports: [UInt32: String], at host: RecordedHistory, since: Int64) {
-        host.store.update(AgentProfile(hostName: "leaf", ports: ports), of: agent, since: time(since))
+    private func name(_ ports: [UInt32: String], at node: RecordedHistory, since: Int64) {
+        node.store.update(AgentProfile(hostName: "leaf", ports: ports), of: agent, since: time(since))
     }
 
-    private func poll(_ ifIndex: UInt32, at host: RecordedHistory, during seconds: Range<Int64>) {
+    private func poll(_ ifIndex: UInt32, at node: RecordedHistory, during seconds: Range<Int64>) {
         for start in stride(from: seconds.lowerBound, to: seconds.upperBound, by: 10) {
             let polled: Range<Int64> = time(start)..<time(start + 10)
-            host.wait(until: polled.upperBound)
-            host.record([PortPoint(ifIndex, rate: 1e6, during: polled)], of: agent, at: polled.upperBound)
+            node.wait(until: polled.upperBound)
+            node.record([PortPoint(ifIndex, rate: 1e6, during: polled)], of: agent, at: polled.upperBound)
         }
     }
 

@@ -1,4 +1,4 @@
-// Port counters and usage with many ports, long times and several hosts. Polls are written directly to the store.
+// Port counters and usage with many ports, long times and several nodes. Polls are written directly to the store.
 
 import AgentRecords
 import Bytes
@@ -56,15 +56,15 @@ extension RecordedHistory {
     }
 }
 
-private func usage(_ hosts: [RecordedHistory], slots: Int, isSum: Bool = false) async throws -> [UsageRow] {
+private func usage(_ nodes: [RecordedHistory], slots: Int, isSum: Bool = false) async throws -> [UsageRow] {
     var query = UsageQuery(agents: .all, interval: origin..<time(slot: slots))
     query.isSum = isSum
     query.step = PortHour.length
-    return try await RecordedHistory.coordinator(hosts, now: time(slot: slots)).usage(query).rows
+    return try await RecordedHistory.coordinator(nodes, now: time(slot: slots)).usage(query).rows
 }
 
 private func metrics(
-    _ hosts: [RecordedHistory], slots: Int, _ ranking: HistoryMetricsQuery.Ranking = .mean, copies: Int = 1
+    _ nodes: [RecordedHistory], slots: Int, _ ranking: HistoryMetricsQuery.Ranking = .mean, copies: Int = 1
 ) async throws -> HistoryMetrics {
     let terms = try (Array(repeating: "sum:ifinoctets", count: copies) + ["ifinoctets"]).map {
         try HistoryMetricsQuery.Term($0)
@@ -73,10 +73,10 @@ private func metrics(
         terms, agents: .all, interval: origin..<time(slot: slots), step: PortHour.slotLength)
     query.count = 3
     query.ranking = ranking
-    return try await RecordedHistory.coordinator(hosts, now: time(slot: slots)).metrics(query)
+    return try await RecordedHistory.coordinator(nodes, now: time(slot: slots)).metrics(query)
 }
 
-/// The same polls on one host, and on two between which the shard moves halfway.
+/// The same polls on one node, and on two between which the shard moves halfway.
 private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noise) -> (
     one: [RecordedHistory], two: [RecordedHistory]
 ) {
@@ -113,26 +113,26 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         #expect(series[0].count == 4 && "\(series[0])" == "\(series[1])")
     }
 
-    /// Port 0 has the largest mean, but is not among the first 600 of either host.
+    /// Port 0 has the largest mean, but is not among the first 600 of either node.
     @Test(arguments: HistoryMetricsQuery.Ranking.allCases) func countersOfAMovedShard(
         ranking: HistoryMetricsQuery.Ranking
     ) async throws {
-        let hosts = moved(slots: 2, ports: 1_300) { port, slot in
+        let nodes = moved(slots: 2, ports: 1_300) { port, slot in
             port == 0 ? 9_000 : Float(port + (port % 2 == slot ? 10_000 : 0))
         }
-        let one = try await metrics(hosts.one, slots: 2, ranking).series
-        let two = try await metrics(hosts.two, slots: 2, ranking).series
+        let one = try await metrics(nodes.one, slots: 2, ranking).series
+        let two = try await metrics(nodes.two, slots: 2, ranking).series
         #expect(one.map(\.port?.ifIndex) == two.map(\.port?.ifIndex) && one.map(\.points) == two.map(\.points))
         #expect((two[1].port?.ifIndex == 0) == (ranking == .mean))
     }
 
     @Test(arguments: [false, true]) func usageOfAMovedShard(isSum: Bool) async throws {
-        let hosts = moved(slots: 100, ports: 4)
-        let computed = try await usage(hosts.one, slots: 100, isSum: isSum)
-        for host in hosts.one + hosts.two { host.maintain() }
-        #expect(HistorySnapshot(hosts.one[0].store).usageTimes.contains(time(slot: 95)))
-        #expect(try await usage(hosts.one, slots: 100, isSum: isSum) == computed)
-        let rows = computed + (try await usage(hosts.two, slots: 100, isSum: isSum))
+        let nodes = moved(slots: 100, ports: 4)
+        let computed = try await usage(nodes.one, slots: 100, isSum: isSum)
+        for node in nodes.one + nodes.two { node.maintain() }
+        #expect(HistorySnapshot(nodes.one[0].store).usageTimes.contains(time(slot: 95)))
+        #expect(try await usage(nodes.one, slots: 100, isSum: isSum) == computed)
+        let rows = computed + (try await usage(nodes.two, slots: 100, isSum: isSum))
         #expect(rows.count == (isSum ? 2 : 8))
         for row in rows {
             let ports: [UInt32] = row.ifIndex.map { [$0] } ?? [0, 1, 2, 3]
@@ -144,16 +144,16 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         }
     }
 
-    /// Each of two hosts may send half of the limit at once.
+    /// Each of two nodes may send half of the limit at once.
     @Test(arguments: [false, true]) func aSplitHourWithMorePortsThanOneResponseHolds(isSum: Bool) async throws {
-        let hosts = moved(slots: 2, ports: UInt32(SplitHourRequest.piecesMax / 2 + 64))
+        let nodes = moved(slots: 2, ports: UInt32(SplitHourRequest.piecesMax / 2 + 64))
         var query = UsageQuery(agents: .all, interval: origin..<time(slot: 2))
         query.isSum = isSum
         query.ranking = .bytes
-        for host in hosts.two { host.recorder.markPendingHours(at: time(slot: 1)) }
+        for node in nodes.two { node.recorder.markPendingHours(at: time(slot: 1)) }
         let now: Int64 = time(slot: 2)
-        let one = try await RecordedHistory.coordinator(hosts.one, now: now).usage(query)
-        let two = try await RecordedHistory.coordinator(hosts.two, now: now).usage(query)
+        let one = try await RecordedHistory.coordinator(nodes.one, now: now).usage(query)
+        let two = try await RecordedHistory.coordinator(nodes.two, now: now).usage(query)
         #expect(!two.isTruncated && two.rows.count == (isSum ? 1 : query.count))
         #expect(two.rows == one.rows)
     }
@@ -174,18 +174,18 @@ private func moved(slots: Int, ports: UInt32, rate: (UInt32, Int) -> Float = noi
         }
     }
 
-    /// As above, port 0 is nominated by neither host.
+    /// As above, port 0 is nominated by neither node.
     @Test(arguments: UsageQuery.Ranking.allCases) func usageRankingOfAMovedShard(ranking: UsageQuery.Ranking)
         async throws
     {
-        let hosts = moved(slots: 2, ports: 300) { port, slot in
+        let nodes = moved(slots: 2, ports: 300) { port, slot in
             port == 0 ? 9_000 : Float(port + (port % 2 == slot ? 10_000 : 0))
         }
         var query = UsageQuery(agents: .all, interval: origin..<time(slot: 2))
         query.ranking = ranking
         query.count = 1
-        let one = try await RecordedHistory.coordinator(hosts.one, now: time(slot: 2)).usage(query).rows
-        let two = try await RecordedHistory.coordinator(hosts.two, now: time(slot: 2)).usage(query).rows
+        let one = try await RecordedHistory.coordinator(nodes.one, now: time(slot: 2)).usage(query).rows
+        let two = try await RecordedHistory.coordinator(nodes.two, now: time(slot: 2)).usage(query).rows
         #expect(one.count == 1 && two.count == 1)
         let order = UsageRanking(figure: ranking, count: 1)
         #expect(

@@ -275,36 +275,36 @@ private final class LinkedCluster {
         #expect(gaps.isEmpty)
     }
 
-    /// The primary misses ten minutes of polls. The stored rates of two hosts would not fit together.
+    /// The primary misses ten minutes of polls. The stored rates of two nodes would not fit together.
     @Test func anHourIsBilledFromTheReplicaThatHasAllOfIt() async throws {
         let origin: Int64 = PolledCluster.origin
         let end: Int64 = origin + 3 * PortHour.length
         let missed: Range<Int64> = origin + 4_010 * second..<origin + 4_610 * second
-        let hosts: [RecordedHistory] = [RecordedHistory(), RecordedHistory()]
-        hosts[0].store.setPrimaries([0])
+        let nodes: [RecordedHistory] = [RecordedHistory(), RecordedHistory()]
+        nodes[0].store.setPrimaries([0])
         var random = SeededGenerator(seed: 1)
         for time in stride(from: origin + 7 * second, to: end, by: Int(30 * second)) {
             var rates = PortPoint.Values.zero
             rates[0] = Float.random(in: 1e6..<1e8, using: &random)
             let poll = PortPoint(ifIndex: 1, interval: time - 30 * second..<time, means: rates, maxima: rates)
-            for host in hosts { host.pass(to: time) }
-            for host in hosts.dropFirst(missed.contains(time) ? 1 : 0) {
-                host.record([poll], of: IPAddress(v4: 1), at: time)
+            for node in nodes { node.pass(to: time) }
+            for node in nodes.dropFirst(missed.contains(time) ? 1 : 0) {
+                node.record([poll], of: IPAddress(v4: 1), at: time)
             }
         }
         let all = Intervals(origin..<end)
-        for (host, times) in zip(hosts, [all.subtracting(Intervals(missed)), all]) {
-            host.store.note(IngestDelivery(traffic: all, delivered: times, complete: times, datagramCount: 1), from: 1)
-            let maintenance = HistoryMaintenance(host.store)
+        for (node, times) in zip(nodes, [all.subtracting(Intervals(missed)), all]) {
+            node.store.note(IngestDelivery(traffic: all, delivered: times, complete: times, datagramCount: 1), from: 1)
+            let maintenance = HistoryMaintenance(node.store)
             for _ in 0..<4 { maintenance.run() }
         }
         var query = UsageQuery(agents: .all, interval: origin + PortHour.length / 2..<origin + 5 * PortHour.length / 2)
         query.step = PortHour.slotLength
-        let expected: PortUsage = try await RecordedHistory.coordinator([hosts[1]], now: end).usage(query)
-        let both: PortUsage = try await RecordedHistory.coordinator(hosts, now: end).usage(query)
+        let expected: PortUsage = try await RecordedHistory.coordinator([nodes[1]], now: end).usage(query)
+        let both: PortUsage = try await RecordedHistory.coordinator(nodes, now: end).usage(query)
         #expect(expected.rows.count == 1 && both.rows == expected.rows && both.gaps.isEmpty)
 
-        let alone: PortUsage = try await RecordedHistory.coordinator([hosts[0]], now: end).usage(query)
+        let alone: PortUsage = try await RecordedHistory.coordinator([nodes[0]], now: end).usage(query)
         #expect(alone.gaps.map(\.interval) == [missed])
         #expect(alone.rows.map { $0.details.warnings.contains(.lostDatagrams) } == [true])
     }

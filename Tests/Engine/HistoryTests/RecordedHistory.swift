@@ -14,7 +14,7 @@ import Wire
 let start: Int64 = 1_700_000_000_000_000_000
 
 struct RecordedHistory {
-    private struct Host: HistoryNode {
+    private struct Node: HistoryNode {
         let store: HistoryStore
         /// False for a single server.
         let encodesMessages: Bool
@@ -72,11 +72,11 @@ struct RecordedHistory {
         _ histories: [RecordedHistory], now: Int64 = start + 1000 * second, encodesMessages: Bool = true,
         identities: IdentityHistory = IdentityHistory(), context: QueryContext = QueryContext(.request)
     ) -> HistoryCoordinator {
-        let hosts = histories.map {
-            Host(store: $0.store, encodesMessages: encodesMessages, parallelism: $0.parallelism, costs: $0.costs)
+        let nodes = histories.map {
+            Node(store: $0.store, encodesMessages: encodesMessages, parallelism: $0.parallelism, costs: $0.costs)
         }
         return HistoryCoordinator(
-            nodes: { hosts }, now: { now }, identities: Identities(fixed: identities), context: context)
+            nodes: { nodes }, now: { now }, identities: Identities(fixed: identities), context: context)
     }
 
     func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {

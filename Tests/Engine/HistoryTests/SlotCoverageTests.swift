@@ -1,4 +1,4 @@
-// In the hours of release 0.6 and earlier, a slot's polls count once when its shard changes hosts.
+// In the hours of release 0.6 and earlier, a slot's polls count once when its shard changes nodes.
 
 import Testing
 
@@ -17,20 +17,20 @@ import Testing
     }
 
     @Test(arguments: [60, 182, 240] as [Int64])
-    func bothHostsHaveThePollsOfANewAgent(handover: Int64) {
+    func bothNodesHaveThePollsOfANewAgent(handover: Int64) {
         let total = seconds(ofPolls: 182..<300, read: 0..<handover) + seconds(ofPolls: 182..<300, read: handover..<300)
         #expect(abs(total - 118) <= 1)
     }
 
     @Test(arguments: [60, 118, 123, 240] as [Int64])
-    func bothHostsHaveThePollsOfAPortThatStops(handover: Int64) {
+    func bothNodesHaveThePollsOfAPortThatStops(handover: Int64) {
         let total = seconds(ofPolls: 0..<118, read: 0..<handover) + seconds(ofPolls: 0..<118, read: handover..<300)
         #expect((118...123).contains(total))
     }
 
     /// The polls cover the first 60 and the last 140 seconds.
     @Test(arguments: [30, 100, 200] as [Int64])
-    func bothHostsHaveThePollsAroundAGap(handover: Int64) {
+    func bothNodesHaveThePollsAroundAGap(handover: Int64) {
         let total = seconds(ofPolls: 160..<360, read: 0..<handover) + seconds(ofPolls: 160..<360, read: handover..<300)
         #expect((200...210).contains(total))
     }
@@ -42,7 +42,7 @@ import Testing
         #expect(seconds(of: covered, read: 170..<polls[1].upperBound) == Double(polls[1].count))
     }
 
-    @Test func bothHostsHaveThePollsOfANewPortWithAGap() throws {
+    @Test func bothNodesHaveThePollsOfANewPortWithAGap() throws {
         let covered = try coverage(ofPolls: [182..<210, 240..<300])
         #expect([0..<150, 150..<300].map { seconds(of: covered, read: $0) } == [0, 88])
     }
@@ -62,7 +62,7 @@ import Testing
     }
 
     @Test(arguments: Int64(0)..<20)
-    func roundingLosesNoneOfAHostsOwnPolls(start: Int64) {
+    func roundingLosesNoneOfANodesOwnPolls(start: Int64) {
         #expect(seconds(ofPolls: start..<200, read: 0..<200) == Double(200 - start))
         #expect(seconds(ofPolls: start..<200, read: start..<300) == Double(200 - start))
         #expect(seconds(ofPolls: start..<200, read: start..<200) == Double(200 - start))

@@ -55,9 +55,9 @@ private final class ReceivingWorker {
 
     /// Without the shards that another worker has.
     func incompleteTimes() async throws -> [Range<Int64>] {
-        let host = try #require(running.pool.history)
+        let node = try #require(running.pool.history)
         let gaps: [HistoryGap] = try await HistoryCoordinator(
-            nodes: { [host] }, now: { 2_000 * second }, context: QueryContext(.request)
+            nodes: { [node] }, now: { 2_000 * second }, context: QueryContext(.request)
         ).status().gaps
         return gaps.filter { $0.reason != nil }.map {
             $0.interval.lowerBound / second..<$0.interval.upperBound / second
@@ -80,7 +80,7 @@ private final class ReceivingWorker {
         await worker.adopt(epoch: 2, primaries: [0, 1])
         await worker.receive(at: 20, shard: 1)
         await worker.receive(at: 40)
-        // The shard has no other host here, so its gap continues after it has left at 30.
+        // The shard has no other node here, so its gap continues after it has left at 30.
         #expect(try await worker.incompleteTimes() == [20..<2_000])
     }
 

@@ -59,9 +59,9 @@ import Worker
     @Test func historyQueriesSeeWaitingDatagrams() async throws {
         defer { stop() }
         history.store.beginOwnership([0], .original)
-        let host = try #require(pool.history)
+        let node = try #require(pool.history)
         let second: Int64 = 1_000_000_000
-        let coordinator = HistoryCoordinator(nodes: { [host] }, now: { 10 * second }, context: QueryContext(.request))
+        let coordinator = HistoryCoordinator(nodes: { [node] }, now: { 10 * second }, context: QueryContext(.request))
         for agent in 1...5 as ClosedRange<UInt32> {
             let time = Int64(agent) * second
             send(agent...agent, at: time)

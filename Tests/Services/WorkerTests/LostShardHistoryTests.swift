@@ -43,9 +43,9 @@ import Testing
             pool.accept(batch)
         }
         await pool.drain()
-        let host = try #require(pool.history)
+        let node = try #require(pool.history)
         let gaps = try await HistoryCoordinator(
-            nodes: { [host] }, now: { 30 * second }, context: QueryContext(.request)
+            nodes: { [node] }, now: { 30 * second }, context: QueryContext(.request)
         ).status().gaps
         #expect(gaps.map(\.interval) == [10 * second..<20 * second] && gaps.map(\.shardCount) == [1])
     }

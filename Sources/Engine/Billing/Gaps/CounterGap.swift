@@ -42,8 +42,8 @@ struct CounterGap: Sendable {
         (input, output) = (Float(rates.x), Float(rates.y))
     }
 
-    /// The times of the gap for which polls count instead, because their host has returned. Its first poll reaches back
-    /// to the previous one, with which the gap begins.
+    /// The times of the gap for which polls count instead, because their source has returned. Its first poll reaches
+    /// back to the previous one, with which the gap begins.
     func polledTimes(returned: Intervals, undividedHours: Intervals?) -> Intervals {
         guard let undividedHours, let start = returned.clamped(to: interval).bounds?.lowerBound else { return returned }
         guard start - interval.lowerBound <= HistorySnapshot.pollingMax else { return returned }
@@ -57,7 +57,7 @@ struct CounterGap: Sendable {
 /// The payload of an entry, which has the time at which the gaps were found.
 struct AgentGaps: Sendable {
     let gaps: [CounterGap]
-    /// The times of the gaps that no reachable host had recorded. If one returns with them, its polls count instead.
+    /// The times of the gaps that no reachable source had recorded. If one returns with them, its polls count instead.
     let unrecorded: Intervals
 }
 

@@ -1,5 +1,5 @@
-// The three steps in which the leader fills gaps: a host lists where polls have resumed, all hosts look for the last
-// counters before that, and the first host stores the differences.
+// The three steps in which the leader fills gaps: a node lists where polls have resumed, all nodes look for the last
+// counters before that, and the first node stores the differences.
 
 internal import AgentCoverage
 internal import AgentRecords

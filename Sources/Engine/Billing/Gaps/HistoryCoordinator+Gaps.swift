@@ -20,14 +20,14 @@ extension HistoryCoordinator {
     private static let longSearchOctetsMin = 1e9
     private static let batchesPerRun = 32
 
-    /// Called periodically on the leader. A host that does not respond has its turn in a later call.
+    /// Called periodically on the leader. A node that does not respond has its turn in a later call.
     package func fillCounterGaps() async throws {
-        for host in hosts() {
+        for source in sources() {
             do {
                 for _ in 0..<Self.batchesPerRun {
-                    let resumed = try await host.respond(to: ResumptionsRequest())
+                    let resumed = try await source.respond(to: ResumptionsRequest())
                     guard !resumed.searched.isEmpty, let gaps = try await gaps(before: resumed.all) else { break }
-                    _ = try await host.respond(to: StoreGapsRequest(gaps: gaps, searched: resumed.searched))
+                    _ = try await source.respond(to: StoreGapsRequest(gaps: gaps, searched: resumed.searched))
                     if resumed.all.isEmpty { break }
                 }
             } catch HistoryError.disabled, HistoryError.busy, is HostUnavailable {

@@ -1,5 +1,5 @@
-// A host's last counters before a resumption. If the shard has moved during the gap, no host has seen the port under
-// both of its names, so a renaming shows only in the comparison of what two hosts have recorded.
+// A source's last counters before a resumption. If the shard has moved during the gap, no source has seen the port
+// under both of its names, so a renaming shows only in the comparison of what two sources have recorded.
 
 internal import AgentRecords
 internal import Bytes
@@ -41,7 +41,7 @@ struct FullPortName: Sendable {
 }
 
 extension FullPortName {
-    /// As this host has recorded it.
+    /// As this source has recorded it.
     init(of port: PortID, at time: Int64, _ context: ScanContext) {
         let profile: AgentProfile? = context.recordedPorts.names(at: port.agent).profile(at: time)
         self.init(host: profile?.hostName, port: profile?.interfaceNames[port.ifIndex])

@@ -1,4 +1,4 @@
-// Merges what the hosts have of a split hour into the pieces that a single server would read.
+// Merges what the sources have of a split hour into the pieces that a single server would read.
 
 internal import Bytes
 internal import History
@@ -27,10 +27,10 @@ struct MergedHour {
     private var pieces: [SplitPiece] = []
     /// The positions of the pieces with polls.
     private var indices: [SplitPiece.Key: Int] = [:]
-    /// The ports about whose changes the hosts disagree, so that their parts are ranked separately.
+    /// The ports about whose changes the sources disagree, so that their parts are ranked separately.
     private var unmerged: Set<Ports> = []
 
-    /// Each host has at most one more than the numberings that it retains. An invalid response must not cost more.
+    /// Each source has at most one more than the numberings that it retains. An invalid response must not cost more.
     private static let periodsPerPortMax: Int = 64
 
     /// - Parameter wanted: the times that pieces may have.
@@ -46,7 +46,7 @@ struct MergedHour {
         unmerged = Set(Self.periods(of: pieces).filter { Self.haveOverlap($0.value) }.keys)
     }
 
-    /// The distinct times in which the hosts believe that a port had its recorded address and ifIndex.
+    /// The distinct times in which the sources believe that a port had its recorded address and ifIndex.
     private static func periods(of pieces: [SplitPiece]) -> [Ports: [Range<Int64>]] {
         var periods: [Ports: [Range<Int64>]] = [:]
         for piece in pieces {

@@ -1,4 +1,4 @@
-// A host's part of a split hour: the sums of the polls that belong to it. Its gaps come along, because they take part
+// A source's part of a split hour: the sums of the polls that belong to it. Its gaps come along, because they take part
 // in the choice between a LAG and its members.
 
 internal import Bytes
@@ -11,7 +11,7 @@ struct SplitHourRequest: HistoryRequest {
     let scan: UsageScan
     /// The slots that are computed, all in one hour.
     let counted: Range<Int64>
-    /// The part of the hour that the query's hosts span.
+    /// The part of the hour that the query's sources span.
     let held: Range<Int64>
     /// nil for all selected agents.
     let agents: [IPAddress]?
@@ -41,7 +41,7 @@ struct SplitHourRequest: HistoryRequest {
     ) -> Intervals {
         guard let partition = partition.limited(to: scan.selection.agents.restriction.part) else { return Intervals() }
         let slots: Range<Int64> = PortHour.slots(overlapping: scan.steps.interval).interval
-        var pollAgents = ScannedAgents(context, selectionOfAllHosts, partition: partition)
+        var pollAgents = ScannedAgents(context, selectionOfAllSources, partition: partition)
         var gapAgents = ScannedAgents(context, scan.selection, partition: partition)
         var unreadable = Intervals()
         for (recorded, part) in scan.reads(context, in: partition, among: agents.map(scan.withCurrentAddresses)) {
@@ -66,8 +66,8 @@ struct SplitHourRequest: HistoryRequest {
         return unreadable
     }
 
-    /// Each host selects pieces as if it had the entire hour, so that they are the same for all.
-    private var selectionOfAllHosts: Selection {
+    /// Each source selects pieces as if it had the entire hour, so that they are the same for all.
+    private var selectionOfAllSources: Selection {
         var selection: Selection = scan.selection
         for shard in selection.times.indices where !selection.times[shard].isEmpty {
             selection.times[shard] = Intervals(held).subtracting(scan.unheld[shard])

@@ -1,21 +1,21 @@
-// Gathers the hours of a query of which no single host has all polls; see `HourOwners`. The memory is bounded, because
-// only one hour of one partition of the agents is merged at a time.
+// Gathers the hours of a query of which no single source has all polls; see `HourOwners`. The memory is bounded,
+// because only one hour of one partition of the agents is merged at a time.
 
 internal import Bytes
 internal import History
 
 struct SplitHours {
-    typealias Part = (host: any HistorySource, scan: UsageScan)
+    typealias Part = (source: any HistorySource, scan: UsageScan)
 
     private let parts: [Part]
-    /// From the first time that any host holds to the last.
+    /// From the first time that any source holds to the last.
     private let held: Range<Int64>
     private let now: Int64
     /// nil for all selected agents.
     var agents: [IPAddress]?
 
-    /// Many hosts share the limit of a response, but each may send at least so many pieces.
-    private static let piecesPerHostMin: Int = 1_024
+    /// Many sources share the limit of a response, but each may send at least so many pieces.
+    private static let piecesPerSourceMin: Int = 1_024
 
     init(_ parts: [Part], held: Intervals, now: Int64) {
         self.parts = parts.filter { !$0.scan.selection.splitHours.isEmpty }
@@ -31,10 +31,11 @@ struct SplitHours {
         // The next hour probably needs the same partitions.
         var partitions: [AgentPartition] = [all]
         for hour in PortHour.hours(overlapping: listed.clamped(to: scan.steps.interval)) {
-            let hosts: [Part] = parts.compactMap { Self.part($0, splitIn: hour) }
-            var pending: [AgentPartition] = hosts.isEmpty ? [] : exchange(&partitions, with: [])
+            let sources: [Part] = parts.compactMap { Self.part($0, splitIn: hour) }
+            var pending: [AgentPartition] = sources.isEmpty ? [] : exchange(&partitions, with: [])
             while let partition = pending.popLast() {
-                let (merged, scanned) = try await gather(hour, from: hosts, in: partition, wanted: scan.steps.interval)
+                let (merged, scanned) = try await gather(
+                    hour, from: sources, in: partition, wanted: scan.steps.interval)
                 if scanned.isTruncated, partition.canSplit {
                     pending += partition.halves
                     continue
@@ -47,29 +48,29 @@ struct SplitHours {
         return report
     }
 
-    /// nil if the host has no polls to add.
+    /// nil if the source has no polls to add.
     private static func part(_ part: Part, splitIn hour: Range<Int64>) -> Part? {
         var scan: UsageScan = part.scan
         let splitHours: [Int: Intervals] = exchange(&scan.selection.splitHours, with: [:])
         for shard in scan.selection.times.indices where splitHours[shard]?.overlaps(hour) != true {
             scan.selection.times[shard] = Intervals()
         }
-        return scan.selection.bounds == nil ? nil : (part.host, scan)
+        return scan.selection.bounds == nil ? nil : (part.source, scan)
     }
 
-    private func gather(_ hour: Range<Int64>, from hosts: [Part], in partition: AgentPartition, wanted: Range<Int64>)
+    private func gather(_ hour: Range<Int64>, from sources: [Part], in partition: AgentPartition, wanted: Range<Int64>)
         async throws -> (MergedHour, ScanReport)
     {
-        let share: Int = max(Self.piecesPerHostMin, SplitHourRequest.piecesMax / hosts.count)
+        let share: Int = max(Self.piecesPerSourceMin, SplitHourRequest.piecesMax / sources.count)
         var pieces: [SplitPiece] = []
         var report = ScanReport()
         try await withThrowingTaskGroup(of: Scanned<[SplitPiece]>.self) { group in
-            for (host, scan) in hosts {
+            for (source, scan) in sources {
                 let request = SplitHourRequest(
                     scan: scan, counted: countedSlots(of: hour, wanted: wanted), held: held.clamped(to: hour),
                     agents: agents, partition: partition,
                     countMax: partition.canSplit ? share : SplitHourRequest.piecesMax)
-                group.addTask { try await host.respond(to: request) }
+                group.addTask { try await source.respond(to: request) }
             }
             for try await response in group {
                 report.merge(response.report)

@@ -1,12 +1,12 @@
-// One host's part of a piece of usage in a split hour. The host has selected it, because only the host knows the names
-// and ifIndexes of its polls.
+// One source's part of a piece of usage in a split hour. The source has selected it, because only the source knows the
+// names and ifIndexes of its polls.
 
 internal import Bytes
 internal import History
 internal import Wire
 
 struct SplitPiece: Sendable {
-    /// The parts of different hosts are merged if these are equal.
+    /// The parts of different sources are merged if these are equal.
     struct Key: Hashable {
         /// With its current address and ifIndex, and with the recorded ones.
         let port: PortID, recorded: PortID
@@ -19,16 +19,16 @@ struct SplitPiece: Sendable {
     }
 
     var key: Key
-    /// The times of the hour in which the port had the recorded address and ifIndex, as far as the host knows.
+    /// The times of the hour in which the port had the recorded address and ifIndex, as far as the source knows.
     var read: Intervals
     var traffic: Traffic
     var isVirtual: Bool
 }
 
 extension SplitPiece {
-    /// Only a host that has seen a renumbering knows its time. This applies what others know about the same port, as
+    /// Only a source that has seen a renumbering knows its time. This applies what others know about the same port, as
     /// far as that leaves out none of its polls.
-    /// - Parameter periods: the bounds of `read` in the pieces of all hosts with the same ports.
+    /// - Parameter periods: the bounds of `read` in the pieces of all sources with the same ports.
     /// - Returns: nil if the port had another ifIndex during all its times.
     func limited(to periods: [Range<Int64>]) -> SplitPiece? {
         guard periods.count > 1, case .polls(let sums) = traffic, var bounds = read.bounds else { return self }

@@ -1,5 +1,5 @@
-// The evidence for counting rules on its way from all hosts to the one that evaluates it. The coordinator between them
-// reads only the size of each part.
+// The evidence for counting rules on its way from all history sources to the one that evaluates it. The coordinator
+// between them reads only the size of each part.
 
 package import CountingAnalysis
 package import History
@@ -77,7 +77,7 @@ extension CollectedEvidence {
     }
 }
 
-/// The evidence of one host.
+/// The evidence of one history source.
 struct EvidencePart: Sendable {
     private enum Body {
         case decoded(CountingEvidence)

@@ -1,4 +1,5 @@
-// Collects the evidence for counting rules from all hosts. It comes from the history, and so costs ingest nothing.
+// Collects the evidence for counting rules from all history sources. It comes from the history, and so costs ingest
+// nothing.
 
 internal import AgentCoverage
 package import AgentRecords

@@ -33,7 +33,7 @@ extension HistoryCoordinator {
         of window: Range<Int64>, _ collected: CollectedEvidence, _ known: KnownPorts, _ options: InferenceOptions
     ) async throws -> InferredRules {
         let request = InferenceRequest(window, collected, known, options)
-        let workers = hosts().filter { $0.nodeName != nil && !$0.isDeparting }
+        let workers = sources().filter { $0.nodeName != nil && !$0.isDeparting }
         let isDelegated = collected.count >= Self.delegatedObservationsMin && !collected.isOverLimit
         // A worker may be busy.
         let response = isDelegated ? try? await workers.randomElement()?.respond(to: request) : nil

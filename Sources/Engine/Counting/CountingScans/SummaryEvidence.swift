@@ -17,7 +17,8 @@ struct EvidenceRow {
 }
 
 extension CountingEvidenceRequest {
-    /// The limit on the samples of all hosts and times together. This leaves room for the samples of other times.
+    /// The limit on the samples of all history sources and times together. This leaves room for the samples of other
+    /// times.
     private static let samplesMax = Double(CountingEvidence.observationsMax / 2)
     /// See `TimeSlots`.
     private static let slotsMax = 32.0
@@ -68,7 +69,7 @@ extension CountingEvidenceRequest {
         return report
     }
 
-    /// The share of the selected agents that this host reads.
+    /// The share of the selected agents that this history source reads.
     private func ownShare(of listed: Set<IPAddress>?) -> Double {
         let times = selection.times
         let shards = listed?.map { Selection.shard(of: $0, count: times.count) } ?? Array(times.indices)

@@ -1,15 +1,15 @@
-// Has a host read the samples for the passes of an analysis.
+// Has a history source read the samples for the passes of an analysis.
 
 internal import History
 internal import Wire
 
-/// The samples that one host or archive contributes to an analysis.
+/// The samples that one node or archive contributes to an analysis.
 struct PassScope: Sendable {
     let source: RDMAScan.Source
     let archive: UInt64?
     /// The same for all requests of an analysis.
     let analysis: UInt64
-    /// The samples get one part in so many of the host's memory for RDMA.
+    /// The samples get one part in so many of the history source's memory for RDMA.
     let budgetDivisor: Int
     let bins: TimeBins
     let selection: Selection

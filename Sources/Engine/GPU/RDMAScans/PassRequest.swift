@@ -1,5 +1,5 @@
-// A pass reduces the RDMA samples of a host to a result that grows with the NICs, ports or jobs, and not with the
-// samples. Merged results are the same however whole switches are divided among hosts.
+// A pass reduces the RDMA samples of a history source to a result that grows with the NICs, ports or jobs, and not with
+// the samples. Merged results are the same however whole switches are divided among history sources.
 
 package import History
 package import Wire

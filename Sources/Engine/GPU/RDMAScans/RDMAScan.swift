@@ -1,4 +1,5 @@
-// The coordinator's access to the RDMA samples of an interval, which stay on the hosts that have recorded them.
+// The coordinator's access to the RDMA samples of an interval, which stay on the history sources that have recorded
+// them.
 
 package import Bytes
 package import History
@@ -8,14 +9,14 @@ internal import Wire
 package struct RDMAScan: Sendable {
     /// Analyses with the same source must take turns, because they replace each other's samples.
     package enum Source: UInt8, Sendable, WireCodable {
-        /// The hosts advance their live window to the interval.
+        /// The history sources advance their live window to the interval.
         case live
-        /// The hosts read the history.
+        /// The history sources read the history.
         case past
     }
 
     private struct Part {
-        let host: any HistorySource
+        let holder: any HistorySource
         let scope: PassScope
     }
 
@@ -26,27 +27,27 @@ package struct RDMAScan: Sendable {
 
     /// In the history.
     fileprivate static let bytesPerSample = 200
-    /// Otherwise one busy moment of a host would waste all earlier passes.
+    /// Otherwise one busy moment of a history source would waste all earlier passes.
     private static let attemptsMax = 3
 
     /// One without samples.
     package init(_ interval: Range<Int64>) { bins = TimeBins(interval) }
 
-    /// - Parameter isExact: whether hosts read the finest level instead of the plan's.
+    /// - Parameter isExact: whether history sources read the finest level instead of the plan's.
     fileprivate init(_ plan: ScanPlan, bins: TimeBins, source: Source, isExact: Bool) async throws {
         self.bins = bins
         let analysis = UInt64.random(in: 0...UInt64.max)
-        let archiveCount = plan.parts.count { $0.host.archive != nil }
+        let archiveCount = plan.parts.count { $0.source.archive != nil }
         try await withThrowingTaskGroup(of: (Part, AddressCensus).self) { group in
-            for (host, planned) in plan.parts {
+            for (holder, planned) in plan.parts {
                 var selection = planned
                 if isExact { selection.level = 0 }
-                let archive = host.archive?.version.archive
+                let archive = holder.archive?.version.archive
                 let divisor = (source == .live ? 1 : 2) * (archive == nil ? 1 : archiveCount)
                 let scope = PassScope(
                     source: source, archive: archive, analysis: analysis, budgetDivisor: divisor, bins: bins,
                     selection: selection)
-                let part = Part(host: host, scope: scope)
+                let part = Part(holder: holder, scope: scope)
                 group.addTask {
                     try await Self.load(part)
                     return (part, try await Self.run(AddressPass(), on: part))
@@ -64,7 +65,7 @@ package struct RDMAScan: Sendable {
     package var addresses: [IPAddress: AddressSummary] { census.addresses }
     /// Whether samples were omitted because there were too many addresses or ports.
     package var isTruncated: Bool { census.isTruncated || census.coverage.omittedUntil > bins.interval.lowerBound }
-    /// The samples of the busiest host.
+    /// The samples of the busiest history source.
     package var largestWindow: Int { census.largestWindow }
     fileprivate var lacksSparseAddresses: Bool { census.isTruncated }
     fileprivate var unreadable: Intervals { census.coverage.unreadable }
@@ -82,24 +83,24 @@ package struct RDMAScan: Sendable {
     }
 
     private static func run<Pass: RDMAPass>(_ pass: Pass, on part: Part) async throws -> Pass.Result {
-        try await send(PassRequest(pass: pass, scope: part.scope), to: part.host)
+        try await send(PassRequest(pass: pass, scope: part.scope), to: part.holder)
     }
 
     private static func load(_ part: Part) async throws {
-        // More attempts mean that the host loses its window again and again.
+        // More attempts mean that the history source loses its window again and again.
         for _ in 0...part.scope.bins.count / SampleWindow.sliceBins + attemptsMax {
-            if try await send(LoadWindowRequest(scope: part.scope), to: part.host) { return }
+            if try await send(LoadWindowRequest(scope: part.scope), to: part.holder) { return }
         }
         throw HistoryError.busy
     }
 
-    private static func send<Request: HistoryRequest>(_ request: Request, to host: any HistorySource) async throws
+    private static func send<Request: HistoryRequest>(_ request: Request, to holder: any HistorySource) async throws
         -> Request.Response
     {
         for _ in 1..<attemptsMax {
-            do { return try await host.respond(to: request) } catch HistoryError.busy { continue }
+            do { return try await holder.respond(to: request) } catch HistoryError.busy { continue }
         }
-        return try await host.respond(to: request)
+        return try await holder.respond(to: request)
     }
 }
 
@@ -109,7 +110,7 @@ extension HistoryCoordinator {
     /// A live result is partial if shards have been missing this recently.
     private static let livePeriod = 10 * second
 
-    /// Runs `analyze`, and repeats it if a host fails.
+    /// Runs `analyze`, and repeats it if a history source fails.
     /// - Parameter isExact: whether all retained samples are read. Otherwise a coarser tier saves time.
     package func scanRDMA<Result>(
         in interval: Range<Int64>, from source: RDMAScan.Source, isExact: Bool,

@@ -51,8 +51,8 @@ struct SamplingRequest: HistoryRequest {
         let unreadable = context.scanPorts(polls, in: bounds, scope) { polls in
             for (index, port) in polls.ports.enumerated() where polls.tier == 0 {
                 let point = polls.point(index)
-                // The samples of a poll's entire interval must be here. They may be on another host, or may never have
-                // been recorded.
+                // The samples of a poll's entire interval must be here. They may be on another history source, or may
+                // never have been recorded.
                 let recorded = selection.times[selection.shard(of: port.agent)].range(
                     containing: point.interval.lowerBound)
                 guard port.ifIndex == point.ifIndex, point.interval.upperBound <= recorded?.upperBound ?? .min else {

@@ -25,10 +25,10 @@ extension HistoryCoordinator {
         new.table = table
         if !changed.isEmpty { new.version = .random(in: 1 ... .max) }
         await withDiscardingTaskGroup { [new] group in
-            for host in hosts() {
+            for node in sources() {
                 group.addTask {
-                    guard (try? await host.send(changed, of: new, base: old.version)) == false else { return }
-                    _ = try? await host.send(table.keys, of: new, base: nil)
+                    guard (try? await node.send(changed, of: new, base: old.version)) == false else { return }
+                    _ = try? await node.send(table.keys, of: new, base: nil)
                 }
             }
         }

@@ -1,5 +1,5 @@
 // Finds the archives that other installations have written while this directory was recording. A query must then read
-// the bucket although its own hosts have no gap.
+// the bucket although its own nodes have no gap.
 
 internal import History
 

@@ -30,16 +30,16 @@ package actor FactMonitor {
         var exchangeDuration: Duration = .zero
         /// When the facts of hosts were last compared with the retention period, and the pause until the next time.
         var hostExpiry: (time: Int64, pause: Int64) = (0, 0)
-        /// The hosts whose names have been imported, and when archives were last looked for.
-        var importedHosts: Set<String?> = []
+        /// The nodes whose names have been imported, and when archives were last looked for.
+        var importedNodes: Set<String?> = []
         var lastImport: Int64 = 0
-        /// By the name of the host.
+        /// By the name of the node.
         var lagCursors: [String?: LAGChangeCursor] = [:]
     }
 
     private enum Import: Equatable {
         case pending, complete
-        /// Only the times that running hosts have recorded are complete.
+        /// Only the times that running nodes have recorded are complete.
         case failed(String, ownTimes: Intervals)
     }
 
@@ -54,7 +54,7 @@ package actor FactMonitor {
     private static let idlePause = 10 * second, importPause = 600 * second
     /// After a longer interruption, the leader may be unable to date a renaming; see `recentRenaming`.
     private static let interruptionMax: Int64 = 60 * second
-    /// Each exchange makes the hosts write their journal, so a larger one is exchanged less often.
+    /// Each exchange makes the nodes write their journal, so a larger one is exchanged less often.
     private static let journalBytesPerSecond = 32 << 10
     /// An expiry of hosts writes all facts again, so it happens hourly, or so many times in a shorter retention period.
     private static let hostExpiryPause = 3_600 * second, hostExpiriesPerRetention: Int64 = 4
@@ -64,7 +64,7 @@ package actor FactMonitor {
         self.logger = logger
     }
 
-    /// nil until this process leads and has read the facts of a host.
+    /// nil until this process leads and has read the facts of a node.
     nonisolated var loaded: Loaded? { state.withLock { $0 } }
 
     /// Why facts of an interval may be missing; nil if none are.
@@ -129,12 +129,12 @@ package actor FactMonitor {
         let hasStopped: Bool = elapsed == 0 || now == term.lastCheck
         term.lastCheck = now
         let pause: Int64 = hasUnsaved ? busyPause : Self.idlePause
-        return hasNewHost || hasStopped || elapsed >= pause
+        return hasNewNode || hasStopped || elapsed >= pause
     }
 
     private var busyPause: Int64 { Int64(term.pages.journalBytes / Self.journalBytesPerSecond) * Self.second }
 
-    private var hasNewHost: Bool { !term.importedHosts.isSuperset(of: queries.history.factHosts.map(\.name)) }
+    private var hasNewNode: Bool { !term.importedNodes.isSuperset(of: queries.history.factStores.map(\.name)) }
 
     private func reset() {
         term = Term()
@@ -142,7 +142,7 @@ package actor FactMonitor {
         imports.withLock { $0 = .pending }
     }
 
-    /// Returns when the hosts that respond have all facts so far.
+    /// Returns when the nodes that respond have all facts so far.
     package func synchronize() async throws { try await runs.run(true) { try await self.exchange() } }
 
     private func exchange() async throws {
@@ -151,18 +151,18 @@ package actor FactMonitor {
         // After a suspension or a step of the clock, workers may have names that this leader has not seen.
         // A slow import must not cause the next one.
         let pauseMax: Int64 = Self.interruptionMax + busyPause + term.exchangeDuration.nanoseconds
-        if abs(now - term.lastExchange) >= min(pauseMax, Self.importPause) { term.importedHosts = [] }
+        if abs(now - term.lastExchange) >= min(pauseMax, Self.importPause) { term.importedNodes = [] }
         term.lastExchange = now
         let start: ContinuousClock.Instant = .now
         defer { term.exchangeDuration = start.duration(to: .now) }
-        let hosts = try await adoptPages()
-        guard !hosts.isEmpty else { return }
-        for (host, _) in hosts { try await unlessUnavailable { try await importLAGChanges(of: host) } }
+        let stores = try await adoptPages()
+        guard !stores.isEmpty else { return }
+        for (store, _) in stores { try await unlessUnavailable { try await importLAGChanges(of: store) } }
         await seal(at: now)
-        for (host, stored) in hosts {
-            try await unlessUnavailable { try await term.pages.send(to: host, stored: stored) }
+        for (store, stored) in stores {
+            try await unlessUnavailable { try await term.pages.send(to: store, stored: stored) }
         }
-        if hasNewHost || imports.withLock({ $0 != .complete }) || abs(now - term.lastImport) >= Self.importPause {
+        if hasNewNode || imports.withLock({ $0 != .complete }) || abs(now - term.lastImport) >= Self.importPause {
             try await unlessUnavailable { try await importUnobservedTimes(at: now) }
         }
     }
@@ -174,25 +174,25 @@ package actor FactMonitor {
 
     // MARK: Loading
 
-    /// - Returns: the hosts that have responded, with their pages.
+    /// - Returns: the nodes that have responded, with their pages.
     private func adoptPages() async throws -> [(FactStore, stored: Set<UInt64>)] {
-        var hosts: [(FactStore, stored: Set<UInt64>)] = []
+        var stores: [(FactStore, stored: Set<UInt64>)] = []
         var found = FactLog()
-        defer { if !found.isEmpty || loaded == nil && !hosts.isEmpty { merge(found) } }
-        for host in queries.history.factHosts {
+        defer { if !found.isEmpty || loaded == nil && !stores.isEmpty { merge(found) } }
+        for store in queries.history.factStores {
             try await unlessUnavailable {
-                let ids = try await host.pageIDs()
+                let ids = try await store.pageIDs()
                 for id in ids where !term.pages.knows(id) {
-                    guard let page = try await host.page(id), let facts = page.facts else { continue }
+                    guard let page = try await store.page(id), let facts = page.facts else { continue }
                     term.pages.adopt(page)
-                    // A host that has missed a compaction repeats all facts.
-                    let isRepeated = !page.isJournal && (loaded != nil || !hosts.isEmpty)
+                    // A node that has missed a compaction repeats all facts.
+                    let isRepeated = !page.isJournal && (loaded != nil || !stores.isEmpty)
                     found.merge(isRepeated ? facts.subtracting(loaded?.recorder.log ?? found) : facts)
                 }
-                hosts.append((host, Set(ids)))
+                stores.append((store, Set(ids)))
             }
         }
-        return hosts
+        return stores
     }
 
     /// - Parameter found: facts that are in the pages already.
@@ -205,8 +205,8 @@ package actor FactMonitor {
         state.withLock { $0 = merged }
     }
 
-    private func importLAGChanges(of host: FactStore) async throws {
-        let page: LAGChangePage = try await host.lagChanges(after: term.lagCursors[host.name] ?? LAGChangeCursor())
+    private func importLAGChanges(of store: FactStore) async throws {
+        let page: LAGChangePage = try await store.lagChanges(after: term.lagCursors[store.name] ?? LAGChangeCursor())
         var changes: [IPAddress: [UInt32: [MembershipChange]]] = [:]
         for change in page.changes {
             changes[change.agent, default: [:]][change.ifIndex, default: []].append(
@@ -215,28 +215,28 @@ package actor FactMonitor {
                     at: change.time))
         }
         for (agent, ofAgent) in changes { withRecorder { $0.record(ofAgent, of: agent) } }
-        term.lagCursors[host.name] = page.end
+        term.lagCursors[store.name] = page.end
     }
 
     /// Adds the facts that only archives have, and the names that workers have recorded without a leader.
     private func importUnobservedTimes(at now: Int64) async throws {
-        let names = queries.history.factHosts.map(\.name)
+        let names = queries.history.factStores.map(\.name)
         let sources = try await queries.history.factSources()
         let known = loaded?.recorder.log.importedArchives ?? [:]
-        let new = sources.hosts.filter { host in
-            host.archive.map { known["\($0.archive)"] != "\($0.generation)" } ?? hasNewHost
+        let new = sources.stores.filter { store in
+            store.archive.map { known["\($0.archive)"] != "\($0.generation)" } ?? hasNewNode
         }
         try await importFacts(of: new.filter { $0.archive != nil }, outside: sources.ownTimes)
-        for host in new {
-            try await host.forEachReportedDevice { agent, device in
+        for store in new {
+            try await store.forEachReportedDevice { agent, device in
                 self.record {
                     $0.record(reportedNames: device.names, lags: device.lags, of: agent, since: device.start, at: now)
                 }
             }
-            guard let version = host.archive else { continue }
+            guard let version = store.archive else { continue }
             record { $0.recordImport(ofArchive: "\(version.archive)", version: "\(version.generation)", at: now) }
         }
-        term.importedHosts.formUnion(names)
+        term.importedNodes.formUnion(names)
         term.lastImport = now
         imports.withLock { $0 = sources.failure.map { .failed($0, ownTimes: sources.ownTimes) } ?? .complete }
     }

@@ -1,5 +1,5 @@
-// The pages in which the facts are stored. Every host gets all of them, and a page that only one host has, as from an
-// earlier leader, is adopted. Nothing is removed from a host before it has the replacement.
+// The pages in which the facts are stored. Every node gets all of them, and a page that only one node has, as from an
+// earlier leader, is adopted. Nothing is removed from a node before it has the replacement.
 
 internal import Bytes
 internal import Facts
@@ -16,7 +16,7 @@ struct FactPages: Sendable {
     private static let journalPagesMax = 64
     /// The journal is written as a whole, so it may grow to only one part in so many of all pages.
     private static let journalRatio = 16, journalBytesMin = 256 << 10
-    /// An older page that a host still has is adopted again, which only repeats facts.
+    /// An older page that a node still has is adopted again, which only repeats facts.
     private static let replacedMax = 4_096
 
     private var journal: [FactPage] { pages.values.filter(\.isJournal) }
@@ -45,11 +45,11 @@ struct FactPages: Sendable {
 
     mutating func adopt(_ page: FactPage) { pages[page.id] = page }
 
-    /// - Parameter stored: the pages that the host has.
-    func send(to host: FactStore, stored: Set<UInt64>) async throws {
-        for page in pages.values where !stored.contains(page.id) { try await host.change(adding: [page]) }
+    /// - Parameter stored: the pages that the node has.
+    func send(to store: FactStore, stored: Set<UInt64>) async throws {
+        for page in pages.values where !stored.contains(page.id) { try await store.change(adding: [page]) }
         let obsolete = replaced.filter(stored.contains)
-        if !obsolete.isEmpty { try await host.change(removing: obsolete) }
+        if !obsolete.isEmpty { try await store.change(removing: obsolete) }
     }
 }
 

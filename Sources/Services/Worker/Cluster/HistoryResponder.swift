@@ -11,13 +11,13 @@ internal import Wire
 
 struct HistoryResponder {
     let stream: MessageStream
-    let host: any HistoryNode
+    let node: any HistoryNode
 
     func answer() async throws {
         guard let message: AnyHistoryRequest = try await stream.receive() else { return }
-        try await withThrowingTaskGroup(of: Void.self) { [stream, host] group in
+        try await withThrowingTaskGroup(of: Void.self) { [stream, node] group in
             group.addTask {
-                try await HistoryResponder.respond(to: message.request, as: message.queryClass, from: host, on: stream)
+                try await HistoryResponder.respond(to: message.request, as: message.queryClass, from: node, on: stream)
             }
             group.addTask { _ = try await stream.receive() }
             defer { group.cancelAll() }
@@ -26,13 +26,13 @@ struct HistoryResponder {
     }
 
     private static func respond<Request: HistoryRequest>(
-        to request: Request, as queryClass: QueryClass, from host: any HistoryNode, on stream: MessageStream
+        to request: Request, as queryClass: QueryClass, from node: any HistoryNode, on stream: MessageStream
     )
         async throws
     {
         // A large response also takes long to encode.
         let message = try await stream.reportingProgress {
-            try await reply(to: request, as: queryClass, from: host).encoded(.tagged)
+            try await reply(to: request, as: queryClass, from: node).encoded(.tagged)
         }
         try await stream.send(ByteBuffer(bytes: message))
         // Cancelling the other task resets the stream, so wait until the coordinator has the response and closes it.
@@ -40,14 +40,14 @@ struct HistoryResponder {
     }
 
     private static func reply<Request: HistoryRequest>(
-        to request: Request, as queryClass: QueryClass, from host: any HistoryNode
+        to request: Request, as queryClass: QueryClass, from node: any HistoryNode
     ) async throws
         -> Answer<HistoryReply<Request.Response>>
     {
         do {
             let meter = CPUMeter()
             let response = try await CPUMeter.$current.withValue(meter) {
-                try await host.respond(to: request, as: queryClass)
+                try await node.respond(to: request, as: queryClass)
             }
             return .part(.response(response, scanNanoseconds: meter.scanNanoseconds.first))
         } catch let error as HistoryError {

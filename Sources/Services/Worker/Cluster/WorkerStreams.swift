@@ -30,7 +30,7 @@ extension WorkerNode: StreamAcceptor {
         case ClusterPath.shards: try await ShardGiver(stream: stream, running: running).serve()
         case ClusterPath.history:
             sources.recordAbsences()
-            try await HistoryResponder(stream: stream, host: running.pool.history ?? DisabledHistory()).answer()
+            try await HistoryResponder(stream: stream, node: running.pool.history ?? DisabledHistory()).answer()
         default:
             try await Answerer(stream: stream, running: running, missingIngestNodes: sources.missingCount, logger: logger).answer()
         }

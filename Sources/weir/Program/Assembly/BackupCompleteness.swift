@@ -40,7 +40,7 @@ struct BackupCompleteness {
         }
         // A worker's name is more useful than the times that it causes, so it replaces those.
         let persistent: Set<String?> = Set(histories.map(\.nodeName))
-        let names: [String] = history.hosts().filter { !$0.isDeparting }.compactMap(\.nodeName)
+        let names: [String] = history.sources().filter { !$0.isDeparting }.compactMap(\.nodeName)
         if let name = Self.missingWorker(in: view) {
             gap = ("the worker \(name) is missing", "start it, or use --allow-gaps to omit its history")
         } else if !histories.isEmpty, let name = names.first(where: { !persistent.contains($0) }) {

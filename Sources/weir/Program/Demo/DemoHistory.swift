@@ -1,5 +1,5 @@
 // The five weeks before the demo's recent past. A history is recorded in order of time, and the console must not wait
-// for weeks, so a second engine records them in the background. Its history then joins the queries as another host,
+// for weeks, so a second engine records them in the background. Its history then joins the queries as another node,
 // like that of an earlier server. It is only in memory, and no detector sees it being recorded.
 
 internal import AgentRecords
@@ -49,12 +49,12 @@ final class DemoHistory: Sendable {
     }
 
     /// Empty until all of it is recorded.
-    var hosts: [any HistoryNode] { recorded.withLock { $0.map { [$0] } ?? [] } }
+    var nodes: [any HistoryNode] { recorded.withLock { $0.map { [$0] } ?? [] } }
 
     /// The console recognizes the demo by this job.
     var job: Job {
-        var job = Job("demo-history", every: .seconds(60)) { _ in if self.hosts.isEmpty { try await self.record() } }
-        job.isIdle = { !self.hosts.isEmpty }
+        var job = Job("demo-history", every: .seconds(60)) { _ in if self.nodes.isEmpty { try await self.record() } }
+        job.isIdle = { !self.nodes.isEmpty }
         return job
     }
 
@@ -81,8 +81,8 @@ final class DemoHistory: Sendable {
             service.stop()
         }
         guard wasCompleted else { return }
-        let host = live.host(ofEnded: service.store)
-        recorded.withLock { $0 = host }
+        let node = live.node(ofEnded: service.store)
+        recorded.withLock { $0 = node }
         logger.notice("Simulated five weeks of history")
     }
 

@@ -120,7 +120,8 @@ package struct RDMAActivity: PassResult {
 
     package init() {}
 
-    /// A connection would otherwise seem to end when it moves to another switch, or its switch to another host.
+    /// A connection would otherwise seem to end when it moves to another switch, or its switch to another history
+    /// source.
     fileprivate mutating func joinMovedConnections(servers numbers: [IPAddress: Int]) {
         for (source, spans) in moved {
             var joined: [ConnectionSpan] = []

@@ -77,7 +77,7 @@ extension EntryPass.Filter: WireCodable {
 }
 
 package struct EntryCandidates: PassResult {
-    /// With the number of their sources. A switch that has moved between hosts has its points twice.
+    /// With the number of their sources. A switch that has moved between history sources has its points twice.
     package fileprivate(set) var points: [(point: SamplingPoint, sources: Int)] = []
     /// Some of each switch, if there are several switches.
     package fileprivate(set) var connections: [ConnectionSpan] = []

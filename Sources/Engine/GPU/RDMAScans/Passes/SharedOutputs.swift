@@ -44,7 +44,7 @@ package struct SharedOutputs: PassResult {
 
     package init() {}
 
-    /// For a switch that has just moved between hosts, the one with more evidence decides.
+    /// For a switch that has just moved between history sources, the one with more evidence decides.
     package mutating func merge(_ other: SharedOutputs) {
         let best = Dictionary((outputs + other.outputs).map { ($0.ifIndex, $0) }) {
             ($0.samples, $0.firstBin) > ($1.samples, $1.firstBin) ? $0 : $1

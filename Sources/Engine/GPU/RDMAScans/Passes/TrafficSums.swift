@@ -73,7 +73,7 @@ package struct TrafficSums: PassResult {
     package private(set) var nakSamples = 0
     /// Data at the first hop, whatever the reported times.
     package private(set) var lastMinuteSamples = 0
-    /// A switch that has moved between hosts has its ports twice.
+    /// A switch that has moved between history sources has its ports twice.
     package internal(set) var ports: [Port] = []
     /// Only while samples are added.
     private var layout = TrafficLayout()

@@ -1,5 +1,5 @@
-// The RDMA samples of one host for an analysis. It is a cache: each datagram is decoded once, while the history still
-// has it at full resolution, and whatever is missing is read again.
+// The RDMA samples of one history source for an analysis. It is a cache: each datagram is decoded once, while the
+// history still has it at full resolution, and whatever is missing is read again.
 
 internal import Bytes
 internal import History

@@ -1,4 +1,4 @@
-// Requests to a host about the archives in its bucket.
+// Requests to a node about the archives in its bucket.
 
 internal import Wire
 
@@ -22,7 +22,7 @@ extension BucketResponse: WireCodable {
 }
 
 struct ArchiveListRequest: HistoryRequest {
-    /// The archives of the hosts that respond themselves.
+    /// The archives of the nodes that respond themselves.
     let present: [UInt64]
 
     static let number: UInt8 = 91
@@ -42,7 +42,7 @@ extension ArchiveListRequest {
 /// In a message, ``AnyHistoryRequest/archivePrefix`` precedes the number of such a request.
 package protocol AddressedToArchive {}
 
-/// Any request, to an archive instead of the host's own history.
+/// Any request, to an archive instead of the node's own history.
 struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchive {
     let version: ArchiveVersion
     let request: Request
@@ -59,7 +59,7 @@ struct ArchiveRequest<Request: HistoryRequest>: HistoryRequest, AddressedToArchi
         guard let store = archives.open(version, with: contents) else { return nil }
         let failedBefore = archives.failedReadCount
         let response = try request.respond(context.reading(store))
-        // If this host has lost the bucket, another one may still reach it.
+        // If this node has lost the bucket, another one may still reach it.
         return archives.failedReadCount == failedBefore ? response : nil
     }
 

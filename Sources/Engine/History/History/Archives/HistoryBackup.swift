@@ -1,4 +1,4 @@
-// Fetches the files of one host's history directory, piece by piece, as they were at the first request.
+// Fetches the files of one node's history directory, piece by piece, as they were at the first request.
 
 internal import QueryScope
 internal import Synchronization
@@ -71,45 +71,45 @@ package struct HistoryBackupError: Error, CustomStringConvertible {
 }
 
 package struct HistoryBackup: Sendable {
-    private let host: any HistorySource
+    private let source: any HistorySource
     private var request: BackupRequest
 
     /// nil for this process.
-    package var nodeName: String? { host.nodeName }
+    package var nodeName: String? { source.nodeName }
 
-    fileprivate init(of host: any HistorySource, scope: BackupScope) {
-        self.host = host
+    fileprivate init(of source: any HistorySource, scope: BackupScope) {
+        self.source = source
         request = BackupRequest(id: .random(in: 0 ... .max), scope: scope, position: 0)
     }
 
     /// nil after the last piece.
     package mutating func next() async throws -> BackupPiece? {
-        let response: BackupResponse = try await host.respond(to: request)
-        if let failure = response.failure { throw HistoryBackupError("\(host.title): \(failure)") }
+        let response: BackupResponse = try await source.respond(to: request)
+        if let failure = response.failure { throw HistoryBackupError("\(source.title): \(failure)") }
         request.position += 1
         return response.piece
     }
 }
 
 extension HistoryCoordinator {
-    /// One for each host that has a directory.
-    /// - Parameter skipsUnresponsive: if false, a host that does not respond is an error.
+    /// One for each node that has a directory.
+    /// - Parameter skipsUnresponsive: if false, a node that does not respond is an error.
     package func backups(of scope: BackupScope, skipsUnresponsive: Bool) async throws -> [HistoryBackup] {
-        let hosts: [any HistorySource] = hosts().filter { !$0.isDeparting }
-        let reports: StorageReports = try await storageReports(of: hosts)
-        return try hosts.compactMap { host in
-            let report: StorageReport? = reports.first { $0.host.nodeName == host.nodeName }?.report
-            guard report != nil || skipsUnresponsive && host.nodeName != nil else {
-                throw HistoryBackupError("\(host.title) does not respond")
+        let sources: [any HistorySource] = sources().filter { !$0.isDeparting }
+        let reports: StorageReports = try await storageReports(of: sources)
+        return try sources.compactMap { source in
+            let report: StorageReport? = reports.first { $0.source.nodeName == source.nodeName }?.report
+            guard report != nil || skipsUnresponsive && source.nodeName != nil else {
+                throw HistoryBackupError("\(source.title) does not respond")
             }
-            return report?.healths[.disk].map { _ in HistoryBackup(of: host, scope: scope) }
+            return report?.healths[.disk].map { _ in HistoryBackup(of: source, scope: scope) }
         }
     }
 
-    /// The times of which any running host with a directory has usage.
+    /// The times of which any running node with a directory has usage.
     package func persistedUsageTimes() async throws -> Intervals {
-        let reports: StorageReports = try await storageReports(of: hosts().filter { !$0.isDeparting })
-        let persistent: [any HistorySource] = reports.filter { $0.report.healths[.disk] != nil }.map(\.host)
+        let reports: StorageReports = try await storageReports(of: sources().filter { !$0.isDeparting })
+        let persistent: [any HistorySource] = reports.filter { $0.report.healths[.disk] != nil }.map(\.source)
         let request: SurveyRequest = SurveyRequest(agents: .all, interval: past, reading: .usage)
         let surveys: Surveys = try await survey(request, of: persistent)
         return Intervals(union: surveys.flatMap(\.survey.ownershipIntervals).map(\.interval)).clamped(to: past)
@@ -117,7 +117,8 @@ extension HistoryCoordinator {
 
     /// The time before which a retention period or a size limit explains missing usage.
     package func usageDeletedUntil() async throws -> Int64 {
-        try await storageReports(of: hosts()).map { max($0.report.hiddenUntil, $0.report.usageEvictedUntil) }.max() ?? 0
+        try await storageReports(of: sources()).map { max($0.report.hiddenUntil, $0.report.usageEvictedUntil) }.max()
+            ?? 0
     }
 }
 

@@ -1,12 +1,12 @@
-// Adds the archives of absent processes to a query, as hosts. `ScanPlan` then reads each shard and time from one host,
-// so it does not matter how many archives and replicas have it.
+// Adds the archives of absent processes to a query, as sources. `ScanPlan` then reads each shard and time from one
+// source, so it does not matter how many archives and replicas have it.
 
 internal import Bytes
 internal import QueryScope
 internal import Synchronization
 
 extension HistoryCoordinator {
-    /// Adds none if the present hosts have all of the interval and no other installation had traffic in it, so such a
+    /// Adds none if the present nodes have all of the interval and no other installation had traffic in it, so such a
     /// query does not depend on the bucket.
     func addingArchives(to present: Surveys, for request: SurveyRequest) async throws -> Surveys {
         let wanted = request.interval.withHandoverMargin
@@ -22,10 +22,10 @@ extension HistoryCoordinator {
         }
         var archived = try await survey(request, of: request.needsPayload ? withPayload(listed) : listed)
         // Not every scan is repeated on a replica, and missing names would go unnoticed.
-        for index in archived.indices where (archived[index].host as? ArchiveSource)?.failure != nil {
+        for index in archived.indices where (archived[index].source as? ArchiveSource)?.failure != nil {
             archived[index].survey.lastResort = Intervals(wanted)
         }
-        let read = Set(archived.compactMap { ($0.host as? ArchiveSource)?.version })
+        let read = Set(archived.compactMap { ($0.source as? ArchiveSource)?.version })
         let unread = listed.filter { !read.contains($0.version) }.map { ($0.version.interval, $0.failure) }
         let surveys = present.noting(unread: unread) + archived
         return archived.isEmpty ? surveys : ConcurrentInstallations.resolve(surveys, in: request.interval)
@@ -33,14 +33,14 @@ extension HistoryCoordinator {
 
     /// - Returns: no archives if there is no bucket, or it cannot be listed.
     private func archives(besides present: Surveys) async throws -> (archives: [ArchiveSource]?, failure: String?) {
-        let members = try await storageReports(of: present.map(\.host)).compactMap { Member($0.host, $0.report) }
+        let members = try await storageReports(of: present.map(\.source)).compactMap { Member($0.source, $0.report) }
         let request = ArchiveListRequest(present: members.map(\.archive))
-        let able = members.filter { $0.report.isBucketReadable && !$0.host.isDeparting }
+        let able = members.filter { $0.report.isBucketReadable && !$0.source.isDeparting }
         let readers = able.ordered { $0.archive < $1.archive }
         var failure = members.compactMap { $0.report.healths[.bucket]?.error }.min()
         // Each attempt may wait for a timeout.
         for (index, lister) in readers.enumerated().prefix(2) {
-            let response = try await lister.host.respondIfAvailable(to: request)
+            let response = try await lister.source.respondIfAvailable(to: request)
             failure = response?.failure ?? failure
             guard let versions = response?.value else { continue }
             let archives = versions.map { version in
@@ -64,12 +64,12 @@ extension HistoryCoordinator {
 }
 
 extension Surveys {
-    /// An archive that is not read may have the traffic of a time at which the present hosts were idle.
+    /// An archive that is not read may have the traffic of a time at which the present nodes were idle.
     fileprivate func noting(unread: [(interval: Range<Int64>, failure: String?)]) -> Surveys {
         guard !isEmpty else { return self }
         let active = Intervals(union: flatMap(\.survey.runs).flatMap(\.active.ranges))
         let foreign = Intervals(union: flatMap(\.survey.archivedElsewhere.ranges))
-        // The plan combines these properties of all hosts.
+        // The plan combines these properties of all sources.
         var result = self
         result[0].survey.contested = foreign.intersection(Intervals(union: unread.map(\.interval))).subtracting(active)
         result[0].survey.gapCauses = unread.compactMap { interval, failure in
@@ -79,22 +79,22 @@ extension Surveys {
     }
 }
 
-/// A host with a bucket, during one query. It reads one archive at a time, because it runs only a few scans.
+/// A node with a bucket, during one query. It reads one archive at a time, because it runs only a few scans.
 private actor Member {
-    let host: any HistorySource
+    let source: any HistorySource
     let archive: UInt64
     let report: StorageReport
     private var isBusy = false
     private var waiting: [CheckedContinuation<Void, Never>] = []
 
-    init?(_ host: any HistorySource, _ report: StorageReport) {
+    init?(_ source: any HistorySource, _ report: StorageReport) {
         guard let archive = report.archive else { return nil }
-        self.host = host
+        self.source = source
         self.archive = archive
         self.report = report
     }
 
-    /// Rendezvous hashing: an archive stays with the host that has cached it while other hosts come and go.
+    /// Rendezvous hashing: an archive stays with the node that has cached it while other nodes come and go.
     nonisolated func affinity(to version: ArchiveVersion) -> UInt64 {
         IPAddress(v6High: archive, low: version.archive).stableHash
     }
@@ -104,7 +104,7 @@ private actor Member {
         isBusy = true
         defer { if waiting.isEmpty { isBusy = false } else { waiting.removeFirst().resume() } }
         try Task.checkCancellation()
-        return try await host.respond(to: request)
+        return try await source.respond(to: request)
     }
 }
 

@@ -1,4 +1,4 @@
-// Whether the hosts can write their history to disk and to the bucket, and have room for their usage.
+// Whether the nodes can write their history to disk and to the bucket, and have room for their usage.
 
 internal import QueryScope
 internal import Synchronization
@@ -13,32 +13,32 @@ package enum StorageHealth: Equatable, Sendable {
     package var error: String? { if case .failing(let error) = self { error } else { nil } }
 }
 
-/// The health of each kind of storage on all hosts. A storage that none of them uses is absent.
+/// The health of each kind of storage on all nodes. A storage that none of them uses is absent.
 package typealias StorageHealths = [StorageKind: StorageHealth]
 
 package enum StorageKind: String, CaseIterable, Sendable { case disk, bucket, usage }
 
 extension HistoryCoordinator {
-    typealias StorageReports = [(host: any HistorySource, report: StorageReport)]
+    typealias StorageReports = [(source: any HistorySource, report: StorageReport)]
 
-    /// A storage fails if it does on any host, and works if all hosts confirm that.
+    /// A storage fails if it does on any node, and works if all nodes confirm that.
     package func storageHealth() async throws -> StorageHealths {
-        let hosts = hosts()
-        return storageHealth(of: hosts, try await storageReports(of: hosts))
+        let sources = sources()
+        return storageHealth(of: sources, try await storageReports(of: sources))
     }
 
-    /// The time before which the retention period hides the history on all hosts that respond; 0 without one.
+    /// The time before which the retention period hides the history on all nodes that respond; 0 without one.
     package func retentionStart() async throws -> Int64 {
-        try await storageReports(of: hosts()).map(\.report.hiddenUntil).min() ?? 0
+        try await storageReports(of: sources()).map(\.report.hiddenUntil).min() ?? 0
     }
 
-    func storageHealth(of hosts: [any HistorySource], _ reports: StorageReports) -> StorageHealths {
-        let haveAllResponded = !hosts.isEmpty && reports.count == hosts.count
+    func storageHealth(of sources: [any HistorySource], _ reports: StorageReports) -> StorageHealths {
+        let haveAllResponded = !sources.isEmpty && reports.count == sources.count
         var result = StorageHealths()
         for kind in StorageKind.allCases {
             let healths = reports.compactMap { $0.report.healths[kind] }
-            let errors = reports.compactMap { host, report in
-                report.healths[kind]?.error.map { error in host.nodeName.map { "\($0): \(error)" } ?? error }
+            let errors = reports.compactMap { source, report in
+                report.healths[kind]?.error.map { error in source.nodeName.map { "\($0): \(error)" } ?? error }
             }
             if let error = errors.min() {
                 result[kind] = .failing(errors.count > 1 ? "\(error) (\(errors.count) workers fail)" : error)
@@ -51,17 +51,17 @@ extension HistoryCoordinator {
         return result
     }
 
-    /// Leaves out the hosts that do not respond.
-    func storageReports(of hosts: [any HistorySource]) async throws -> StorageReports {
+    /// Leaves out the nodes that do not respond.
+    func storageReports(of sources: [any HistorySource]) async throws -> StorageReports {
         let reports: StorageReports = try await withThrowingTaskGroup(
-            of: (host: any HistorySource, report: StorageReport)?.self
+            of: (source: any HistorySource, report: StorageReport)?.self
         ) { group in
-            for host in hosts {
+            for source in sources {
                 group.addTask {
                     do {
-                        return try await host.respondIfAvailable(to: StorageRequest()).map { (host, $0) }
+                        return try await source.respondIfAvailable(to: StorageRequest()).map { (source, $0) }
                     } catch HistoryError.disabled {
-                        return (host, StorageReport())
+                        return (source, StorageReport())
                     }
                 }
             }
@@ -86,16 +86,16 @@ struct StorageReport: Sendable {
     var archive: UInt64?
     var isBucketReadable = false
     var isBucketShared = false
-    /// nil if the host records no history.
+    /// nil if the node records no history.
     var installation: Installation?
     /// The start of the retention period; 0 without one.
     var hiddenUntil: Int64 = 0
-    /// The time up to which the host has evicted its own usage.
+    /// The time up to which the node has evicted its own usage.
     var usageEvictedUntil: Int64 = 0
 }
 
 struct StorageRequest: HistoryRequest {
-    /// What the leader wants the host to store; see ``Provenance``.
+    /// What the leader wants the node to store; see ``Provenance``.
     var clusterID: UInt64?
     var outages: Intervals?
 

@@ -6,26 +6,26 @@ internal import QueryScope
 
 package struct DownsamplingBaseline: Sendable {
     private let needsPayload: Bool
-    /// The times at each downsampling, of any host.
+    /// The times at each downsampling, of any source.
     private var tiers: [Int: Intervals] = [:]
 
     init(of plan: ScanPlan, needsPayload: Bool) async throws {
         self.needsPayload = needsPayload
-        for part in plan.parts { tiers.merge(try await currentTiers(of: part.host)) { $0.union($1) } }
+        for part in plan.parts { tiers.merge(try await currentTiers(of: part.source)) { $0.union($1) } }
     }
 
-    /// The selected times of which the host has deleted samples since.
-    func timesDownsampledSince(on host: PlannedSource, in selection: Selection) async throws -> Intervals {
+    /// The selected times of which the source has deleted samples since.
+    func timesDownsampledSince(on source: PlannedSource, in selection: Selection) async throws -> Intervals {
         var changed = Intervals()
-        for (oneIn, times) in try await currentTiers(of: host) where oneIn > 1 {
+        for (oneIn, times) in try await currentTiers(of: source) where oneIn > 1 {
             let selected = times.intersection(selection.allTimes)
             changed.formUnion(tiers.reduce(selected) { $1.key >= oneIn ? $0.subtracting($1.value) : $0 })
         }
         return changed
     }
 
-    private func currentTiers(of host: PlannedSource) async throws -> [Int: Intervals] {
-        guard let status = try await host.respond(to: SurveyRequest.status).status else { return [:] }
+    private func currentTiers(of source: PlannedSource) async throws -> [Int: Intervals] {
+        guard let status = try await source.respond(to: SurveyRequest.status).status else { return [:] }
         return needsPayload ? status.payloadTiersWithAbsent : status.tiers
     }
 }

@@ -1,4 +1,4 @@
-// The retained samples as rows, page by page. Each page is a short scan of one host, so a slow reader holds nothing
+// The retained samples as rows, page by page. Each page is a short scan of one source, so a slow reader holds nothing
 // but its download slot.
 
 internal import FlowLanguage
@@ -7,7 +7,7 @@ internal import Wire
 
 package actor SampleExport {
     /// A selection that remains to be read, and the plan that knows its replicas.
-    private typealias Page = (plan: ScanPlan, host: PlannedSource, selection: Selection)
+    private typealias Page = (plan: ScanPlan, source: PlannedSource, selection: Selection)
 
     private let plan: ScanPlan
     private let layout: SampleRowsRequest.Layout
@@ -40,7 +40,8 @@ package actor SampleExport {
     package func next() async throws -> [UInt8]? {
         while let page = pages.last ?? beginWindow() {
             try Task.checkCancellation()
-            let response = try await page.host.respond(to: SampleRowsRequest(selection: page.selection, layout: layout))
+            let response = try await page.source.respond(
+                to: SampleRowsRequest(selection: page.selection, layout: layout))
             let substitutes = try await substitutes(for: page, after: response.report)
             pages.removeLast()
             pages += substitutes ?? []
@@ -57,7 +58,7 @@ package actor SampleExport {
         }
         let times = Intervals(start..<start + window)
         remaining = remaining.subtracting(times)
-        pages = plan.restricted(to: times).parts.map { (plan, $0.host, $0.selection) }
+        pages = plan.restricted(to: times).parts.map { (plan, $0.source, $0.selection) }
         return pages.last
     }
 
@@ -69,21 +70,21 @@ package actor SampleExport {
             window = Int64(bounds.count / 2)
             let middle = bounds.lowerBound + window
             return [middle..<bounds.upperBound, bounds.lowerBound..<middle].map {
-                (page.plan, page.host, page.selection.clamped(to: $0))
+                (page.plan, page.source, page.selection.clamped(to: $0))
             }
         }
         let mayHaveChanged = report.coarsest > announced.oneIn
-        if mayHaveChanged, try await !baseline.timesDownsampledSince(on: page.host, in: page.selection).isEmpty {
+        if mayHaveChanged, try await !baseline.timesDownsampledSince(on: page.source, in: page.selection).isEmpty {
             throw QueryError("a part of the history has expired or was downsampled during the export")
         }
         guard let readable = page.plan.excluding(report.unreadable) else { return nil }
         guard readable.excluded.clamped(to: bounds).subtracting(announced.unreadable).isEmpty else {
             throw QueryError("a part of the history has expired or become unreadable during the export")
         }
-        return readable.parts.compactMap { host, all in
+        return readable.parts.compactMap { source, all in
             var selection = all
             selection.times = zip(all.times, page.selection.times).map { $0.intersection($1) }
-            return selection.bounds == nil ? nil : (readable, host, selection)
+            return selection.bounds == nil ? nil : (readable, source, selection)
         }
     }
 }
@@ -132,12 +133,12 @@ extension HistoryCoordinator {
 
     /// Why times that the total of an export has read are no longer held.
     private func causeOfLoss(until end: Int64) async throws -> any Error {
-        let hosts = hosts()
-        let retentionStart: Int64 = try await storageReports(of: hosts).map(\.report.hiddenUntil).max() ?? 0
+        let sources = sources()
+        let retentionStart: Int64 = try await storageReports(of: sources).map(\.report.hiddenUntil).max() ?? 0
         if end <= retentionStart {
             return QueryError("the oldest samples expired during the export (history.retention); choose a later from")
         }
-        let isSingleServer: Bool = !hosts.isEmpty && hosts.allSatisfy { $0.nodeName == nil }
+        let isSingleServer: Bool = !sources.isEmpty && sources.allSatisfy { $0.nodeName == nil }
         guard isSingleServer else {
             return HostUnavailable(host: "a worker", why: "has left, or has deleted samples at its size limit")
         }

@@ -1,4 +1,4 @@
-// The leader's access to the facts that hosts store, and the facts that a query takes to them.
+// The leader's access to the facts that nodes store, and the facts that a query takes to them.
 
 package import Bytes
 internal import FlowLanguage
@@ -28,43 +28,44 @@ package protocol DatedFactSource: Sendable {
 
 /// The history of a worker or an archive, as a store of facts.
 package struct FactStore: Sendable {
-    fileprivate let host: any HistorySource
-    /// Set for the hosts of ``FactSources``.
+    fileprivate let source: any HistorySource
+    /// Set for the stores of ``FactSources``.
     fileprivate var selection: Selection?
 
     /// Each response then has the names of at most some ten thousand ports.
     private static let partitionCount = 16
 
-    package var name: String? { host.nodeName }
-    package var archive: ArchiveVersion? { (host as? PlannedSource)?.archive?.version }
+    package var name: String? { source.nodeName }
+    package var archive: ArchiveVersion? { (source as? PlannedSource)?.archive?.version }
 
-    package func pageIDs() async throws -> [UInt64] { try await host.respond(to: FactPagesRequest()).ids }
+    package func pageIDs() async throws -> [UInt64] { try await source.respond(to: FactPagesRequest()).ids }
 
     package func page(_ id: UInt64) async throws -> FactPage? {
-        try await host.respond(to: FactPagesRequest(wanted: id)).wanted
+        try await source.respond(to: FactPagesRequest(wanted: id)).wanted
     }
 
     package func change(adding added: [FactPage] = [], removing removed: [UInt64] = []) async throws {
-        _ = try await host.respond(to: FactPagesRequest(added: added, removed: removed))
+        _ = try await source.respond(to: FactPagesRequest(added: added, removed: removed))
     }
 
     package func lagChanges(after cursor: LAGChangeCursor) async throws -> LAGChangePage {
-        try await host.respond(to: LAGChangesRequest(cursor: cursor))
+        try await source.respond(to: LAGChangesRequest(cursor: cursor))
     }
 
     package func forEachReportedDevice(_ body: @Sendable (IPAddress, ReportedDevice) -> Void) async throws {
         guard let selection else { return }
         for partition in AgentPartition.all(count: Self.partitionCount) {
-            let devices = try await host.respond(to: ReportedDevicesRequest(selection: selection, partition: partition))
+            let devices = try await source.respond(
+                to: ReportedDevicesRequest(selection: selection, partition: partition))
             for (agent, device) in devices { body(agent, device) }
         }
     }
 }
 
-/// The hosts from which the history is read.
+/// The nodes and archives from which the history is read.
 package struct FactSources: Sendable {
-    package let hosts: [FactStore]
-    /// The times that running hosts have recorded. Archived facts of those times are either known already, or belong
+    package let stores: [FactStore]
+    /// The times that running nodes have recorded. Archived facts of those times are either known already, or belong
     /// to another installation.
     package let ownTimes: Intervals
     /// Why an archive is missing.
@@ -72,15 +73,15 @@ package struct FactSources: Sendable {
 }
 
 extension HistoryCoordinator {
-    package var factHosts: [FactStore] { hosts().map { FactStore(host: $0) } }
+    package var factStores: [FactStore] { sources().map { FactStore(source: $0) } }
 
     package func factSources() async throws -> FactSources {
         let interval = past
         let plan = try await plan(
             SurveyRequest(agents: .all, interval: interval, reading: .usage), isExact: true)
-        let own = plan.parts.filter { $0.host.archive == nil }.flatMap(\.selection.allTimes.ranges)
+        let own = plan.parts.filter { $0.source.archive == nil }.flatMap(\.selection.allTimes.ranges)
         return FactSources(
-            hosts: plan.parts.map { FactStore(host: $0.host, selection: $0.selection) },
+            stores: plan.parts.map { FactStore(source: $0.source, selection: $0.selection) },
             ownTimes: Intervals(union: own),
             failure: plan.gaps(in: interval).compactMap(\.reason).last)
     }

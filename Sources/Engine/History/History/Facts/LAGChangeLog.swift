@@ -1,4 +1,4 @@
-// The latest changes of LAG membership that a host's shards have seen. They wait here for a leader, which adds them to
+// The latest changes of LAG membership that a node's shards have seen. They wait here for a leader, which adds them to
 // the dated facts.
 
 package import AgentRecords

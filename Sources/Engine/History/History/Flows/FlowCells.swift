@@ -12,7 +12,7 @@ struct FlowCells: Sendable {
     var isTruncated = false
     /// The counting margins of all flows, including dropped ones; nil unless the scan had counting rules.
     var margins: CountingMargins?
-    /// One tally of the flows that hosts have not sent; nil if they have sent all. See ``ChosenCells``.
+    /// One tally of the flows that history sources have not sent; nil if they have sent all. See ``ChosenCells``.
     var omitted: Tallies?
     /// The number of samples in the cells that cannot represent their key; see ``FlowScan/keptCell``.
     var discardedSamples = 0

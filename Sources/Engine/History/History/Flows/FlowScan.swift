@@ -30,7 +30,7 @@ struct FlowScan: Sendable {
     var schedule: CountingSchedule?
     /// nil for all keys.
     var partition: KeyPartition?
-    /// Set if the query uses only one cell of each key. Hosts may then discard the others.
+    /// Set if the query uses only one cell of each key. History sources may then discard the others.
     var keptCell: KeptCell?
     var usesCurrentPorts = false
     /// Whether the ``ColumnCache`` is used. It does not change the result.
@@ -93,7 +93,7 @@ struct SeriesLayout: Sendable {
     /// Whether that last series also has all cells that are not listed.
     let restHasAll: Bool
 
-    /// The layout without the cells of the last series whose agents are read by other hosts.
+    /// The layout without the cells of the last series whose agents are read by other history sources.
     fileprivate func limited(to selection: Selection) -> SeriesLayout {
         var isRead = selection.times.map { !$0.isEmpty }
         for shard in selection.sharedShards + selection.shardsOfMovedSwitches { isRead[shard] = true }
@@ -136,7 +136,7 @@ struct FlowSeriesRequest: HistoryRequest {
 }
 
 extension ScanPlan {
-    /// Runs the second scan on all hosts.
+    /// Runs the second scan on all history sources.
     func series(_ flows: FlowScan, _ layout: SeriesLayout, _ function: ValueFunction) async throws
         -> (points: Tallies, report: ScanReport)
     {

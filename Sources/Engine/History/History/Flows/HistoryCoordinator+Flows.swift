@@ -1,4 +1,4 @@
-// Runs a flow query on all hosts.
+// Runs a flow query on all history sources.
 
 internal import AgentCoverage
 internal import Bytes
@@ -12,7 +12,7 @@ extension HistoryCoordinator {
         let run = try FlowQueryRun(query)
         var result = try await admitted {
             var needs = query.summaryNeeds(run.compiled)
-            needs?.hostCount = max(1, hosts().count)
+            needs?.sourceCount = max(1, sources().count)
             var result = try await flows(query, run, needs)
             if query.allowsSummaries, result.isInconclusive, result.other != nil {
                 result.boundMissedFlows(sampleSize: result.oneIn > 1 ? try await sampleSize(of: query) : nil)

@@ -1,7 +1,7 @@
 // Says which port an agent address and an ifIndex were at a time. The history stores both as they were sent, and a
 // switch can change either.
 //
-// This is a view of two stored forms. `AgentProfiles` has the names that this host has recorded. `IdentityHistory`
+// This is a view of two stored forms. `AgentProfiles` has the names that this source has recorded. `IdentityHistory`
 // comes with a query, and has what only the leader sees: new addresses, and new ifIndexes after a shard has moved away.
 // Times are nanoseconds since the Unix epoch.
 
@@ -15,7 +15,7 @@ package struct DatedPorts: Sendable {
     /// A time in which an address belonged to one switch.
     struct Tenancy: Sendable {
         let use: AddressUse
-        /// The changes of that switch's ifIndexes which this host has not recorded.
+        /// The changes of that switch's ifIndexes which this source has not recorded.
         let missed: PortRenumbering?
     }
 
@@ -29,7 +29,7 @@ package struct DatedPorts: Sendable {
         self.numberings = numberings
     }
 
-    /// The ports that a host has recorded, joined with what the leader has sent with a query.
+    /// The ports that a source has recorded, joined with what the leader has sent with a query.
     init(_ context: ScanContext, identities: IdentityHistory) {
         self = context.recordedPorts
         guard !identities.uses.isEmpty else { return }

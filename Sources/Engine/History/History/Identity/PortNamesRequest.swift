@@ -1,4 +1,4 @@
-// The last names that one host knows of some ports.
+// The last names that one source knows of some ports.
 
 internal import AgentCoverage
 internal import Bytes

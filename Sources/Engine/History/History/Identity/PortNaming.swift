@@ -1,12 +1,12 @@
-// Names the ports of a result. A host does not learn of a renaming after it has given up the shard, so it does not
-// matter which hosts have the polls: the shard's owner has the present name, and the dated facts have the others.
+// Names the ports of a result. A source does not learn of a renaming after it has given up the shard, so it does not
+// matter which sources have the polls: the shard's owner has the present name, and the dated facts have the others.
 
 internal import AgentCoverage
 internal import Bytes
 internal import Labels
 
 package struct PortNaming {
-    private typealias Query = (host: any HistorySource, request: PortNamesRequest)
+    private typealias Query = (source: any HistorySource, request: PortNamesRequest)
 
     private let plan: ScanPlan
     private var facts: [IPAddress: [UInt32: Dated<[String]>]] = [:]
@@ -23,7 +23,7 @@ package struct PortNaming {
         let unknown: [PortID] = ports.filter { names[$0]?.own == nil }
         guard !unknown.isEmpty else { return names }
         let queries: [Query] = plan.parts.map {
-            ($0.host, PortNamesRequest(ports: unknown, identities: $0.selection.identities))
+            ($0.source, PortNamesRequest(ports: unknown, identities: $0.selection.identities))
         }
         for (port, recorded) in try await Self.gather(queries) { names[port] = latest(of: recorded, for: port) }
         return names
@@ -55,13 +55,15 @@ package struct PortNaming {
     private func queriesOfOwners(about ports: Set<PortID>) -> [Query] {
         plan.owners.compactMap { owner in
             let owned: [PortID] = ports.filter { owner.shards.contains(plan.shard(of: $0.agent)) }
-            return owned.isEmpty ? nil : (owner.host, PortNamesRequest(ports: owned, identities: owner.identities))
+            return owned.isEmpty ? nil : (owner.source, PortNamesRequest(ports: owned, identities: owner.identities))
         }
     }
 
     private static func gather(_ queries: [Query]) async throws -> [PortID: [PortName]] {
         try await withThrowingTaskGroup(of: (ports: [PortID], names: [PortName]).self) { group in
-            for (host, request) in queries { group.addTask { (request.ports, try await host.respond(to: request)) } }
+            for (source, request) in queries {
+                group.addTask { (request.ports, try await source.respond(to: request)) }
+            }
             var all: [PortID: [PortName]] = [:]
             for try await (ports, names) in group {
                 guard names.count == ports.count else { throw HistoryError.invalidResponse }

@@ -1,4 +1,4 @@
-// The names that one host has recorded for an agent address, by time. A port is recognized by its name, so these show
+// The names that one source has recorded for an agent address, by time. A port is recognized by its name, so these show
 // when an ifIndex has passed to another port.
 
 internal import AgentCoverage

@@ -83,7 +83,7 @@ struct HourSums: ~Copyable {
         var sums = PortSums(hour: hour, activity: ports[port], excessive: excessive[port] ?? [])
         let first: Int = port * countedSlots.count - countedSlots.lowerBound
         for slot in countedSlots { sums.slots[slot] = slots[first + slot] }
-        // After a move, another host has the earlier polls. So their speed applies only where it explains a poll.
+        // After a move, another source has the earlier polls. So their speed applies only where it explains a poll.
         let slot: Int = countedSlots.lowerBound
         guard let capacity = PortRates.capacity(megabits: earlierMegabits[port]) else { return sums }
         let isExplained: Bool = sums.excessive.contains { poll in

@@ -62,7 +62,7 @@ struct PartialHour {
 }
 
 extension HistoryStore {
-    /// A single server shares its polls with no other host.
+    /// A single server shares its polls with no other source.
     var sharesPolls: Bool { state.withLock { !$0.run.installation.isServer } }
 
     /// The ownership intervals that reach a time or a later one.

@@ -1,4 +1,4 @@
-// Tells a query for which hours a host has single polls. Hours that release 0.6 has stored have none, and their bills
+// Tells a query for which hours a source has single polls. Hours that release 0.6 has stored have none, and their bills
 // must not change. The index does not record who has stored an hour, so two kinds of entry do:
 //
 //     usage layer         an empty row of `RetainedPolls`: the polls of this hour have been retained
@@ -22,7 +22,7 @@ extension Recorder {
 }
 
 extension HistorySnapshot {
-    /// The hours in which this host's ownership of some shard changes, and whose single polls it has.
+    /// The hours in which this source's ownership of some shard changes, and whose single polls it has.
     /// - Parameter billed: the hours that are of interest.
     func hoursWithPolls(of ownership: [RecordedInterval], in billed: Range<Int64>) -> Intervals {
         let changes: [Int64] = ownership.flatMap { [$0.interval.lowerBound, $0.interval.upperBound] }

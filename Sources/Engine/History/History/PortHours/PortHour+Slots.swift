@@ -24,7 +24,7 @@ extension PortHour {
         Self.slots.contains { covers[$0].hasRejectedPoll && Self.interval(of: $0, inHourOf: times).overlaps(times) }
     }
 
-    /// - Parameter read: the times of the hour that this host reads, whatever the query selects of them.
+    /// - Parameter read: the times of the hour that this source reads, whatever the query selects of them.
     package func forEachSlot(during times: Range<Int64>, read: Intervals, _ body: (Slot) -> Void) {
         let first = Self.interval(of: 0, inHourOf: times)
         for slot in Self.slots where covers[slot].seconds > 0 {

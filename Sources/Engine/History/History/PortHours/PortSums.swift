@@ -1,5 +1,5 @@
 // The polls of one port during an hour, before they are judged and rounded. The sums of different polls can be merged,
-// so it does not matter which hosts have recorded them.
+// so it does not matter which sources have recorded them.
 
 package struct PortSums: Sendable {
     /// The part of a poll that falls into one slot. Unit: seconds.
@@ -83,8 +83,8 @@ package struct PortSums: Sendable {
     /// Implied speeds differ by rounding.
     private static var speedTolerance: Float { 1e-3 }
 
-    /// From its first poll to its last, without the ends, which are rounded; nil if no poll has counted. A host's part
-    /// of a slot can have several gaps, for which the coverage of an hour has no position.
+    /// From its first poll to its last, without the ends, which are rounded; nil if no poll has counted. A source's
+    /// part of a slot can have several gaps, for which the coverage of an hour has no position.
     package var polledTimes: Range<Int64>? {
         func hasPolls(_ slot: Int) -> Bool { slots[slot].seconds > 0 }
         func time(_ seconds: Double, in slot: Int) -> Int64 {

@@ -1,5 +1,5 @@
-// Polls in the usage layer. A host retains them for the hours that it has recorded only in part, because the rates of a
-// slot cannot be divided between hosts once they are rounded; see `HourOwners`.
+// Polls in the usage layer. A source retains them for the hours that it has recorded only in part, because the rates of
+// a slot cannot be divided between sources once they are rounded; see `HourOwners`.
 //
 // They must last exactly as long as the other hours, so they are rows of the same layer. A row has the size of a
 // `PortHour`, and reads as one without any covered time.

@@ -31,7 +31,7 @@ extension ScanContext {
             visit(entry.agent, interval, rows.count / PortHour.byteCount) { rows[row: $0] }
         }
         let builder = PortHourBuilder(snapshot: snapshot, profiles: profiles, ports: recordedPorts)
-        // An hour is computed once, whatever this host lacks of it, because rates are rounded relative to its peak.
+        // An hour is computed once, whatever this source lacks of it, because rates are rounded relative to its peak.
         for range in Intervals(interval).subtracting(snapshot.usageTimes).ranges {
             let pending: Intervals = wanted.clamped(to: range)
             for hour in PortHour.hours(overlapping: pending) where !isCancelled() {
@@ -46,7 +46,7 @@ extension ScanContext {
         return unreadable
     }
 
-    /// Adds up this host's polls of a split hour.
+    /// Adds up this source's polls of a split hour.
     /// - Parameters:
     ///   - counted: the slots that are wanted.
     ///   - visit: gets an agent, and the sums of its ports by index.

@@ -1,5 +1,5 @@
 // How much of a five-minute slot the polls cover, and which part. The part divides a slot where a label or a query
-// begins or ends. Only the hours of release 0.6 and earlier are also divided between hosts by it; see `HourOwners`.
+// begins or ends. Only the hours of release 0.6 and earlier are also divided between sources by it; see `HourOwners`.
 //
 //     bits 0 to 8     seconds
 //     bits 9 to 13    0 if the part is unknown, as in release 0.4; 31 if it ends with the slot; or else 1 + its start

@@ -1,5 +1,5 @@
-// Runs a query for port counters on all hosts: one scan for the aggregates and the ranking of ports, and one for their
-// series.
+// Runs a query for port counters on all sources: one scan for the aggregates and the ranking of ports, and one for
+// their series.
 
 internal import AgentCoverage
 internal import Bytes
@@ -44,7 +44,7 @@ private struct MetricQueryRun {
     func result(_ plan: ScanPlan) async throws -> HistoryMetrics {
         var report = ScanReport()
         let ranking = try PortRanking(query, scanner, plan)
-        let all = try await scanner.digestsByHost(PortSources(plan.parts), ranking.nominations, &report)
+        let all = try await scanner.digestsBySource(PortSources(plan.parts), ranking.nominations, &report)
         if let readable = plan.excluding(report.unreadable) { return try await result(readable) }
         let top = try await ranking.top(all, &report)
         try steps.check(seriesCount: top.joined().count)
@@ -129,6 +129,6 @@ private struct MetricQueryRun {
         var report = ScanReport()
         if let ports { return try await scanner.series(of: ports, plan, &report).points }
         let goals = query.terms.map { _ in PortDigest.Goal() }
-        return try await scanner.digestsByHost(PortSources(plan.parts), goals, &report).flatMap(\.points)
+        return try await scanner.digestsBySource(PortSources(plan.parts), goals, &report).flatMap(\.points)
     }
 }

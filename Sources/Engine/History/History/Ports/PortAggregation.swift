@@ -38,7 +38,8 @@ struct PortAggregation {
             let run = times.ranges[first...].prefix(runsPerScan).reduce(into: Intervals()) { $0.insert($1) }
             var digests = all
             if run != plan.held {
-                digests = try await scanner.digestsByHost(PortSources(plan.restricted(to: run).parts), noGoals, &report)
+                digests = try await scanner.digestsBySource(
+                    PortSources(plan.restricted(to: run).parts), noGoals, &report)
             }
             for term in terms.indices where terms[term].aggregation != .sum { add(digests[term].points, to: term) }
             try await addSums(digests, of: run)
@@ -88,7 +89,7 @@ struct PortAggregation {
                 tail.times.insert(max(0, digest.end - PortDigest.edgePolls * digest.longestLastPoll)..<historyTimeMax)
             }
         }
-        // Needed where the polls of hosts begin or end at different times. These scans are short, so few shards have
+        // Needed where the polls of sources begin or end at different times. These scans are short, so few shards have
         // moved during them.
         for (times, goals) in [head, tail] where !times.isEmpty {
             let edges = try await scanner.digests(plan.restricted(to: run.intersection(times)), goals, &report)

@@ -1,8 +1,8 @@
-// Finds the top ports exactly, although a host may have only a part of a port's history.
+// Finds the top ports exactly, although a source may have only a part of a port's history.
 //
-// A mean or an extreme never ranks higher than that of the best part. The hosts therefore nominate more candidates than
-// needed, which are then ranked by their entire history. If enough of them still beat the last nomination, no other
-// port can. Otherwise all ports with a spread history are compared.
+// A mean or an extreme never ranks higher than that of the best part. The sources therefore nominate more candidates
+// than needed, which are then ranked by their entire history. If enough of them still beat the last nomination, no
+// other port can. Otherwise all ports with a spread history are compared.
 
 internal import Bytes
 
@@ -32,7 +32,7 @@ struct PortRanking {
     var nominations: [PortDigest.Goal] {
         zip(goals(count: candidateCount), query.terms).map { goal, term in
             var goal = goal
-            // A host must not extrapolate a port whose next poll is on another host.
+            // A source must not extrapolate a port whose next poll is on another source.
             goal.extrapolatesEdges = term.aggregation == .sum && !isSpread
             return goal
         }
@@ -73,7 +73,7 @@ struct PortRanking {
         guard candidates.count >= query.count else { return false }
         let last = candidates[query.count - 1]
         if last.rank > bound.rank { return true }
-        // The mean breaks ties. A port may have its extreme on one host, and a higher mean on another.
+        // The mean breaks ties. A port may have its extreme on one source, and a higher mean on another.
         let meanMax = query.ranking == .min ? nominated.points.map(\.maximum).max() ?? 0 : bound.rank
         return last <= bound && bound.mean >= meanMax
     }

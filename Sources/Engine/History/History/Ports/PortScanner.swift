@@ -1,5 +1,5 @@
-// The coordinator's scans of port counters. Hosts send digests. Rows cross the network only where a result depends on
-// ports whose history is spread over several hosts.
+// The coordinator's scans of port counters. Sources send digests. Rows cross the network only where a result depends on
+// ports whose history is spread over several sources.
 
 struct PortScanner: Sendable {
     var steps: Steps
@@ -19,14 +19,14 @@ struct PortScanner: Sendable {
         return all
     }
 
-    /// Digests in which a port counts once for each host that has a part of its history. Their points, start and end
+    /// Digests in which a port counts once for each source that has a part of its history. Their points, start and end
     /// are exact nevertheless.
-    func digestsByHost(_ sources: PortSources, _ goals: [PortDigest.Goal], _ report: inout ScanReport) async throws
+    func digestsBySource(_ sources: PortSources, _ goals: [PortDigest.Goal], _ report: inout ScanReport) async throws
         -> [PortDigest]
     {
         var digests = terms.map { _ in PortDigest(steps) }
         try await sources.gather { part in
-            try await part.host.respond(to: PortDigestRequest(request: request(for: part, ports: nil), goals: goals))
+            try await part.source.respond(to: PortDigestRequest(request: request(for: part, ports: nil), goals: goals))
         } merge: { response in
             guard response.result.count == terms.count else { throw HistoryError.invalidResponse }
             report.merge(response.report)
@@ -35,11 +35,11 @@ struct PortScanner: Sendable {
         return digests
     }
 
-    /// The digests that a single host with the entire history would compute.
+    /// The digests that a single source with the entire history would compute.
     func digests(_ plan: ScanPlan, _ goals: [PortDigest.Goal], _ report: inout ScanReport) async throws -> [PortDigest]
     {
         let sources = PortSources(plan.parts)
-        var digests = try await digestsByHost(sources.exclusive, goals, &report)
+        var digests = try await digestsBySource(sources.exclusive, goals, &report)
         try await addRows(of: sources.spread, to: &digests, goals, &report)
         return digests
     }
@@ -49,7 +49,7 @@ struct PortScanner: Sendable {
     ) async throws {
         try await sources.forEachBatch { batch, canSplit in
             var all = emptyScan(ports: nil)
-            // One host at a time, so that the memory does not grow with their number.
+            // One source at a time, so that the memory does not grow with their number.
             for part in batch.parts {
                 let response = try await rows(of: part, ports: nil)
                 try all.merge(response.result)
@@ -63,7 +63,7 @@ struct PortScanner: Sendable {
     }
 
     private func rows(of part: PortSources.Part, ports: [[PortID]]?) async throws -> Scanned<PortScan> {
-        try await part.host.respond(to: request(for: part, ports: ports))
+        try await part.source.respond(to: request(for: part, ports: ports))
     }
 
     private func request(for part: PortSources.Part, ports: [[PortID]]?) -> PortsRequest {

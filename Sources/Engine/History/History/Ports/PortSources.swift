@@ -1,11 +1,11 @@
-// The hosts from which port counters are read. A host can compute the result of a port only if it has all of the
+// The sources from which port counters are read. A source can compute the result of a port only if it has all of the
 // port's selected history. The history of a shard that has moved, or of a switch with a new address, is spread
-// over several hosts.
+// over several sources.
 
 internal import AgentCoverage
 
 package struct PortSources: Sendable {
-    package typealias Part = (host: any HistorySource, selection: Selection)
+    package typealias Part = (source: any HistorySource, selection: Selection)
 
     package let parts: [Part]
     /// The shards of the switches' current addresses, in ascending order.
@@ -16,14 +16,14 @@ package struct PortSources: Sendable {
         self.parts = parts
         let moved = Set(parts.flatMap(\.selection.shardsOfMovedSwitches))
         let all = parts.first.map { $0.selection.portShards ?? Array($0.selection.times.indices) } ?? []
-        func hostCount(_ shard: Int) -> Int {
+        func sourceCount(_ shard: Int) -> Int {
             moved.contains(shard) ? parts.count : parts.count { !$0.selection.times[shard].isEmpty }
         }
-        shards = all.filter { hostCount($0) > 0 }
-        spreadShards = Set(all.filter { hostCount($0) > 1 })
+        shards = all.filter { sourceCount($0) > 0 }
+        spreadShards = Set(all.filter { sourceCount($0) > 1 })
     }
 
-    /// The shards that are read from one host, and those that are read from several.
+    /// The shards that are read from one source, and those that are read from several.
     package var exclusive: PortSources { limited(to: Set(shards).subtracting(spreadShards)) }
     package var spread: PortSources { limited(to: spreadShards) }
 
@@ -43,7 +43,7 @@ package struct PortSources: Sendable {
         }
     }
 
-    /// Queries all hosts concurrently, and merges the results as they arrive.
+    /// Queries all sources concurrently, and merges the results as they arrive.
     package func gather<Result: Sendable>(
         _ query: @escaping @Sendable (Part) async throws -> Result, merge: (Result) throws -> Void
     ) async throws {

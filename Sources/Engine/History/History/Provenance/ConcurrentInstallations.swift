@@ -5,10 +5,10 @@
 internal import Bytes
 
 struct ConcurrentInstallations {
-    /// What all hosts of one installation have recorded, and how it is read.
+    /// What all sources of one installation have recorded, and how it is read.
     private struct Recording {
         var run: RecordedRun
-        /// Whether a present host belongs to it, and not only archives.
+        /// Whether a present source belongs to it, and not only archives.
         var isLocal = false
         var withheld = Intervals(), bypassed = Intervals(), contested = Intervals()
 
@@ -36,24 +36,24 @@ struct ConcurrentInstallations {
     static func resolve(_ surveys: Surveys, in interval: Range<Int64>) -> Surveys {
         let surveys = identifyingSingleShardWorkers(surveys)
         let installations = ConcurrentInstallations(surveys)
-        return surveys.compactMap { host, survey in
+        return surveys.compactMap { source, survey in
             var survey = survey
             installations.apply(to: &survey)
-            guard host is ArchiveSource else { return (host, survey) }
+            guard source is ArchiveSource else { return (source, survey) }
             let recorded = Intervals(union: survey.runs.flatMap(\.times.ranges)).clamped(to: interval)
             let used = recorded.subtracting(survey.withheld)
             survey.outages = survey.outages.intersection(used)
-            return used.isEmpty && !recorded.isEmpty ? nil : (host, survey)
+            return used.isEmpty && !recorded.isEmpty ? nil : (source, survey)
         }
     }
 
     private init(_ surveys: Surveys) {
-        for (host, survey) in surveys {
+        for (source, survey) in surveys {
             for run in survey.runs {
                 var recording = recordings[run.installation] ?? Recording(run: run)
                 recording.run.times.formUnion(run.times)
                 recording.run.active.formUnion(run.active)
-                if !(host is ArchiveSource) { recording.isLocal = true }
+                if !(source is ArchiveSource) { recording.isLocal = true }
                 recordings[run.installation] = recording
             }
         }
@@ -85,13 +85,15 @@ struct ConcurrentInstallations {
 
     /// Before 0.5, the directories of a cluster with one shard looked like those of servers.
     private static func identifyingSingleShardWorkers(_ surveys: Surveys) -> Surveys {
-        guard surveys.contains(where: { $0.host.nodeName != nil && $0.survey.shardCount == 1 }) else { return surveys }
-        return surveys.map { host, survey in
+        guard surveys.contains(where: { $0.source.nodeName != nil && $0.survey.shardCount == 1 }) else {
+            return surveys
+        }
+        return surveys.map { source, survey in
             var survey = survey
             for index in survey.runs.indices where survey.runs[index].installation.isServer {
                 survey.runs[index].installation = .unidentifiedCluster
             }
-            return (host, survey)
+            return (source, survey)
         }
     }
 }
@@ -99,7 +101,7 @@ struct ConcurrentInstallations {
 extension SummaryNeeds {
     /// Prefers samples for the periods in which traffic moved to another installation. A summary would spread each
     /// one's traffic over its idle times too, which are not read.
-    /// - Returns: whether the hosts have offered such summaries.
+    /// - Returns: whether the sources have offered such summaries.
     mutating func avoidSplitPeriods(in surveys: Surveys) -> Bool {
         var isAnyOffered = false
         for (_, survey) in surveys {

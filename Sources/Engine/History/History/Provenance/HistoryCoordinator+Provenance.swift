@@ -1,4 +1,4 @@
-// Sends the hosts what only the leader knows, so that they store it with their data.
+// Sends the nodes what only the leader knows, so that they store it with their data.
 
 internal import Synchronization
 
@@ -8,9 +8,9 @@ extension HistoryCoordinator {
 
     /// Called periodically on the leader. The ID lasts as long as any worker or coordinator of the cluster runs.
     package func distributeProvenance() async throws {
-        let hosts = hosts()
-        let reports = try await storageReports(of: hosts)
-        let haveAllResponded = !hosts.isEmpty && reports.count == hosts.count
+        let sources = sources()
+        let reports = try await storageReports(of: sources)
+        let haveAllResponded = !sources.isEmpty && reports.count == sources.count
         let fresh = UInt64(past.upperBound) ^ UInt64.random(in: 0...Self.clusterIDRandomBits)
         let id = shared.clusterID.withLock { known in
             // A silent worker may have an ID already.

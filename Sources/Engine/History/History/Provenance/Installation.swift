@@ -24,11 +24,11 @@ package enum Installation: Hashable, Sendable {
     }
 }
 
-/// What one host has recorded as a part of one installation. Times are the clock's.
+/// What one source has recorded as a part of one installation. Times are the clock's.
 package struct RecordedRun: Sendable {
     package internal(set) var installation: Installation
     package internal(set) var times = Intervals()
-    /// The part of `times` at which the host was receiving datagrams.
+    /// The part of `times` at which the source was receiving datagrams.
     package internal(set) var active = Intervals()
 }
 

@@ -9,7 +9,7 @@ struct Provenance: Sendable {
     private var installations: [Int64: Installation] = [:]
     /// The stored times at which datagrams were arriving.
     private var active = Intervals()
-    /// The times of the clock at which datagrams may have been lost before they reached any host.
+    /// The times of the clock at which datagrams may have been lost before they reached any source.
     private(set) var outages = Intervals()
 
     /// Beyond these numbers the closest intervals are joined, which can only widen a reported gap.

@@ -1,10 +1,10 @@
-// Finds what each host lacks, by comparing the receipts of all hosts. A host lacks the times at which any host knows
-// that an ingest process had datagrams, and for which it has no receipt from that process. A process that a host has
-// awaited, and that none has heard, is presumed to have had datagrams.
+// Finds what each history source (a holder) lacks, by comparing the receipts of all. A holder lacks the times at which
+// any holder knows that an ingest process had datagrams, and for which it has no receipt from that process. A process
+// that a holder has awaited, and that none has heard, is presumed to have had datagrams.
 
 internal import Bytes
 
-/// What a host lacks of a shard at some time. The least is preferred.
+/// What a holder lacks of a shard at some time. The least is preferred.
 enum Shortfall: Hashable, Comparable {
     case none
     /// Another replica may have more, but no loss is known.
@@ -18,13 +18,13 @@ enum Shortfall: Hashable, Comparable {
 struct Shortfalls {
     private typealias Candidate = ShardPreference.Candidate
 
-    /// Times at which a host lacks the same datagrams.
+    /// Times at which a holder lacks the same datagrams.
     private struct Loss {
         let interval: Range<Int64>
         let rate: Double
     }
 
-    /// What all hosts know of an ingest process.
+    /// What all holders know of an ingest process.
     private struct Source {
         var traffic = Intervals()
         var awaited = Intervals(), heard = Intervals()
@@ -52,16 +52,17 @@ struct Shortfalls {
         }
     }
 
-    private struct Host {
+    /// A source of the history.
+    private struct Holder {
         /// In order of time, and disjoint.
         var losses: [Loss] = []
         var lacking = Intervals(), suspected = Intervals()
-        /// The times before the start of a process at which no other host is known to lack anything.
+        /// The times before the start of a process at which no other holder is known to lack anything.
         var inherited = Intervals()
         var discarded: [Int: [Int: Intervals]] = [:]
     }
 
-    private var hosts: [Host]
+    private var holders: [Holder]
 
     static let reason = "datagrams for the workers were dropped, downsampled or not delivered, and no replica has them"
 
@@ -75,7 +76,7 @@ struct Shortfalls {
     /// - Returns: the candidates divided where their shortfall changes, in the same order.
     static func assess(_ candidates: [ShardPreference.Candidate], _ surveys: Surveys) -> [ShardPreference.Candidate] {
         var shortfalls = Shortfalls(surveys)
-        let isAnyShort: Bool = shortfalls.hosts.contains {
+        let isAnyShort: Bool = shortfalls.holders.contains {
             !$0.lacking.isEmpty || !$0.suspected.isEmpty || !$0.discarded.isEmpty
         }
         guard isAnyShort else { return candidates }
@@ -85,8 +86,8 @@ struct Shortfalls {
 
     private init(_ surveys: Surveys) {
         var sources: [UInt64: Source] = [:]
-        // Present hosts are one cluster, whether or not they know its ID.
-        let hasArchives: Bool = surveys.contains { $0.host is ArchiveSource }
+        // Present nodes are one cluster, whether or not they know its ID.
+        let hasArchives: Bool = surveys.contains { $0.source is ArchiveSource }
         var active = Intervals()
         let hasSilences: Bool = surveys.contains { !$0.survey.silences.isEmpty }
         for (_, survey) in surveys {
@@ -103,8 +104,8 @@ struct Shortfalls {
         }
         // Sums of rates must not depend on the order of a dictionary.
         let ordered = sources.filter { !$1.traffic.isEmpty || !$1.awaited.isEmpty }.ordered { $0.key < $1.key }
-        hosts = surveys.map { _, survey in
-            var host = Host(suspected: survey.silences.intersection(active), discarded: survey.receipts.discarded)
+        holders = surveys.map { _, survey in
+            var holder = Holder(suspected: survey.silences.intersection(active), discarded: survey.receipts.discarded)
             var losses: [Loss] = []
             for (source, known) in ordered {
                 let receipt: Receipt = survey.receipts.bySource[source] ?? Receipt()
@@ -115,11 +116,11 @@ struct Shortfalls {
                     Loss(interval: $0, rate: known.rate * Self.downsampledShare)
                 }
                 let before = Intervals(union: dropped.ranges.map { $0.lowerBound - Self.disorderMax..<$0.lowerBound })
-                host.suspected.formUnion(before.intersection(known.traffic).intersection(receipt.delivered))
-                host.lacking.formUnion(lacking)
+                holder.suspected.formUnion(before.intersection(known.traffic).intersection(receipt.delivered))
+                holder.lacking.formUnion(lacking)
             }
-            host.losses = Self.sum(losses)
-            return host
+            holder.losses = Self.sum(losses)
+            return holder
         }
     }
 
@@ -150,20 +151,20 @@ struct Shortfalls {
 
     /// The snapshot of a shard proves that no datagrams have arrived only if its previous owner would have had them.
     private mutating func findInheritedTimes(among candidates: [Candidate], _ surveys: Surveys) {
-        var owned = Array(repeating: Intervals(), count: hosts.count)
-        for candidate in candidates { owned[candidate.host].insert(candidate.recorded.interval) }
+        var owned = Array(repeating: Intervals(), count: holders.count)
+        for candidate in candidates { owned[candidate.source].insert(candidate.recorded.interval) }
         var lackedByAny = Intervals()
-        for index in hosts.indices {
-            let lacking: Intervals = hosts[index].lacking.subtracting(surveys[index].survey.receipts.beforeStarts)
+        for index in holders.indices {
+            let lacking: Intervals = holders[index].lacking.subtracting(surveys[index].survey.receipts.beforeStarts)
             lackedByAny.formUnion(lacking.intersection(owned[index]))
         }
-        for index in hosts.indices {
-            hosts[index].inherited = surveys[index].survey.receipts.beforeStarts.subtracting(lackedByAny)
+        for index in holders.indices {
+            holders[index].inherited = surveys[index].survey.receipts.beforeStarts.subtracting(lackedByAny)
         }
     }
 
     private func divide(_ candidate: Candidate) -> [Candidate] {
-        let host: Host = hosts[candidate.host]
+        let holder: Holder = holders[candidate.source]
         let interval: Range<Int64> = candidate.recorded.interval
         var left = Intervals(interval)
         var parts: [Candidate] = []
@@ -173,15 +174,15 @@ struct Shortfalls {
                 left.remove(range)
             }
         }
-        let inherited: Intervals = candidate.recorded.isOriginal ? Intervals() : host.inherited
-        let first: Int = host.losses.partitionPoint { $0.interval.upperBound > interval.lowerBound }
-        for loss in host.losses[first...].prefix(while: { $0.interval.overlaps(interval) }) {
+        let inherited: Intervals = candidate.recorded.isOriginal ? Intervals() : holder.inherited
+        let first: Int = holder.losses.partitionPoint { $0.interval.upperBound > interval.lowerBound }
+        for loss in holder.losses[first...].prefix(while: { $0.interval.overlaps(interval) }) {
             take(Intervals(loss.interval).subtracting(inherited), as: .known(rate: loss.rate))
         }
-        for (shardCount, byShard) in host.discarded {
+        for (shardCount, byShard) in holder.discarded {
             take(byShard[candidate.recorded.shard % shardCount] ?? Intervals(), as: .known(rate: .infinity))
         }
-        take(host.suspected.clamped(to: interval), as: .suspected)
+        take(holder.suspected.clamped(to: interval), as: .suspected)
         return parts + left.ranges.map { candidate.limited(to: $0, shortfall: .none) }
     }
 }

@@ -1,4 +1,4 @@
-// Reads the coverage that hosts have recorded: what a result lacks, and which sub-agents fail now.
+// Reads the coverage that sources have recorded: what a result lacks, and which sub-agents fail now.
 
 package import AgentCoverage
 internal import AgentRecords
@@ -19,9 +19,9 @@ extension ScanPlan {
         -> [Request.Response]
     {
         try await withThrowingTaskGroup(of: Request.Response.self) { group in
-            for (host, selection) in parts {
+            for (source, selection) in parts {
                 let request = request(selection)
-                group.addTask { try await host.respond(to: request) }
+                group.addTask { try await source.respond(to: request) }
             }
             return try await group.reduce(into: []) { $0.append($1) }
         }
@@ -47,7 +47,7 @@ extension HistoryCoordinator {
     /// The sub-agents that fail or have changed lately.
     /// - Throws: ``HistoryError``, or `HostUnavailable`.
     package func subAgentStatuses() async throws -> [SubAgentStatus] {
-        // Only a shard's current host knows its present.
+        // Only a shard's current source knows its present.
         let present = SurveyRequest(
             agents: .all, interval: max(0, past.upperBound - second)..<past.upperBound, reading: .ports)
         return Array(try await plan(present, isExact: true).collect { SubAgentStatusRequest(selection: $0) }.joined())

@@ -70,8 +70,8 @@ package actor DatagramPages {
     /// The times that have expired or were downsampled since the first page.
     private func lostTimes(in interval: Range<Int64>) async throws -> Intervals {
         var lost = Intervals()
-        for (host, selection) in plan.restricted(to: Intervals(interval)).parts {
-            lost.formUnion(try await baseline.timesDownsampledSince(on: host, in: selection))
+        for (source, selection) in plan.restricted(to: Intervals(interval)).parts {
+            lost.formUnion(try await baseline.timesDownsampledSince(on: source, in: selection))
         }
         return lost
     }

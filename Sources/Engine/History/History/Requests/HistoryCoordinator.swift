@@ -1,4 +1,4 @@
-// Queries the history of all hosts and merges the results: the only path for such queries, in one process and in a
+// Queries the history of all sources and merges the results: the only path for such queries, in one process and in a
 // cluster.
 
 package import AgentCoverage
@@ -29,7 +29,7 @@ package struct HistoryCoordinator: Sendable {
 
     /// Number of concurrent queries of each class.
     package static let queriesMax = 8
-    /// A query is repeated with the remaining hosts if one fails between its scans.
+    /// A query is repeated with the remaining sources if one fails between its scans.
     private static let attemptsMax = 3
 
     /// - Parameters:
@@ -46,7 +46,9 @@ package struct HistoryCoordinator: Sendable {
         identitySource = identities
     }
 
-    package func hosts() -> [any HistorySource] { nodes().map { NodeSource(node: $0, queryClass: context.queryClass) } }
+    package func sources() -> [any HistorySource] {
+        nodes().map { NodeSource(node: $0, queryClass: context.queryClass) }
+    }
 
     package func identities() async -> IdentityHistory { await identitySource?.identities() ?? IdentityHistory() }
 
@@ -56,10 +58,10 @@ package struct HistoryCoordinator: Sendable {
         await broadcast(PinRequest(pins: pins))
     }
 
-    /// Skips the hosts that cannot be reached.
+    /// Skips the sources that cannot be reached.
     func broadcast(_ request: some HistoryRequest) async {
         await withDiscardingTaskGroup { group in
-            for host in hosts() { group.addTask { _ = try? await host.respond(to: request) } }
+            for source in sources() { group.addTask { _ = try? await source.respond(to: request) } }
         }
     }
 
@@ -68,12 +70,12 @@ package struct HistoryCoordinator: Sendable {
         let plan = ScanPlan(
             surveys, agents: .all, interval: past, outages: outages.ofCollector, context: context, costMax: nil)
         let statuses = surveys.compactMap {
-            $0.host is ArchiveSource ? $0.survey.status?.archived : $0.survey.status?.from(worker: $0.host.nodeName)
+            $0.source is ArchiveSource ? $0.survey.status?.archived : $0.survey.status?.from(worker: $0.source.nodeName)
         }
         var status = HistoryStatus(statuses, plan)
-        let hosts = hosts()
-        let reports = try await storageReports(of: hosts)
-        status.bucketError = storageHealth(of: hosts, reports)[.bucket]?.error
+        let sources = sources()
+        let reports = try await storageReports(of: sources)
+        status.bucketError = storageHealth(of: sources, reports)[.bucket]?.error
         status.isBucketShared = reports.contains { $0.report.isBucketShared }
         return status
     }
@@ -127,8 +129,8 @@ package struct HistoryCoordinator: Sendable {
         let holderCount = max(
             1, surveys.count { $0.survey.ownershipIntervals.contains { $0.interval.overlaps(interval) } })
         let hasSplitPeriods = request.summaries?.avoidSplitPeriods(in: surveys) ?? false
-        if let assumed = request.summaries?.hostCount, assumed != holderCount || hasSplitPeriods {
-            request.summaries?.hostCount = holderCount
+        if let assumed = request.summaries?.sourceCount, assumed != holderCount || hasSplitPeriods {
+            request.summaries?.sourceCount = holderCount
             surveys = try await survey(request)
         }
         return ScanPlan(
@@ -138,20 +140,20 @@ package struct HistoryCoordinator: Sendable {
     }
 
     private func survey(_ request: SurveyRequest) async throws -> Surveys {
-        var present = try await survey(request, of: hosts())
+        var present = try await survey(request, of: sources())
         // A worker that was removed for its silence may not know yet that it receives nothing. Its archive does.
-        present.removeAll { $0.host.isDeparting && $0.survey.ownershipIntervals.contains(where: \.isOpen) }
+        present.removeAll { $0.source.isDeparting && $0.survey.ownershipIntervals.contains(where: \.isOpen) }
         return try await addingArchives(to: present, for: request)
     }
 
-    /// Hosts that do not respond or do not record are left out; what only they hold becomes a gap.
-    func survey(_ request: SurveyRequest, of hosts: [any HistorySource]) async throws -> Surveys {
+    /// Sources that do not respond or do not record are left out; what only they hold becomes a gap.
+    func survey(_ request: SurveyRequest, of sources: [any HistorySource]) async throws -> Surveys {
         let present: Int64 = past.upperBound
         return try await withThrowingTaskGroup(of: (Int, Survey?, isDisabled: Bool).self) { group in
-            for (index, host) in hosts.enumerated() {
+            for (index, source) in sources.enumerated() {
                 group.addTask {
                     do {
-                        return (index, try await host.respond(to: request), false)
+                        return (index, try await source.respond(to: request), false)
                     } catch is HostUnavailable {
                         return (index, nil, false)
                     } catch HistoryError.disabled {
@@ -159,7 +161,7 @@ package struct HistoryCoordinator: Sendable {
                     }
                 }
             }
-            var surveys = [Survey?](repeating: nil, count: hosts.count)
+            var surveys = [Survey?](repeating: nil, count: sources.count)
             var disabled = 0
             for try await (index, survey, isDisabled) in group {
                 surveys[index] = survey
@@ -167,8 +169,8 @@ package struct HistoryCoordinator: Sendable {
                 surveys[index]?.isForBill = request.billedHours != nil
                 if isDisabled { disabled += 1 }
             }
-            guard hosts.isEmpty || disabled < hosts.count else { throw HistoryError.disabled }
-            return zip(hosts, surveys).compactMap { host, survey in survey.map { (host, $0) } }
+            guard sources.isEmpty || disabled < sources.count else { throw HistoryError.disabled }
+            return zip(sources, surveys).compactMap { source, survey in survey.map { (source, $0) } }
         }
     }
 }

@@ -15,7 +15,7 @@ package protocol HistoryRequest: WireCodable, Sendable {
     /// limit.
     static var needsMemory: Bool { get }
 
-    /// The agents whose names must be current. Hosts otherwise update names only periodically.
+    /// The agents whose names must be current. Nodes otherwise update names only periodically.
     var namedAgents: AgentSelector? { get }
 
     /// May block for a long time.
@@ -100,7 +100,7 @@ package struct Scanned<Result: WireCodable & Sendable>: ScanResponse, WireCodabl
     }
 }
 
-/// Asks a host to retain the datagrams of agents at full resolution.
+/// Asks a node to retain the datagrams of agents at full resolution.
 struct PinRequest: HistoryRequest {
     let pins: [IPAddress: Intervals]
 

@@ -1,4 +1,4 @@
-// The size and the reach of the history, of one host or of all.
+// The size and the reach of the history, of one source or of all.
 
 package import Bytes
 internal import Synchronization
@@ -9,7 +9,7 @@ package struct HistoryStatus: Sendable {
     package private(set) var interval: Range<Int64>?
     package private(set) var bytes = 0, bytesMax = 0, diskBytes = 0, diskBytesMax = 0
     package private(set) var diskErrors: [String] = []
-    /// The size of the segments that are read from the bucket. Neither is part of a host's message.
+    /// The size of the segments that are read from the bucket. Neither is part of a source's message.
     package private(set) var archivedBytes = 0
     package internal(set) var bucketError: String?
     /// Whether another installation is uploading to the same bucket URL.
@@ -18,7 +18,7 @@ package struct HistoryStatus: Sendable {
     package private(set) var tiers: [Int: Intervals] = [:]
     /// The same for the datagrams with their payload.
     package private(set) var payloadTiers: [Int: Intervals] = [:]
-    /// The times that one host has recorded, but without payload.
+    /// The times that one source has recorded, but without payload.
     private var timesWithoutPayload = Intervals()
     /// The times at each step of port counters, in nanoseconds; 0 for single polls.
     package private(set) var portTiers: [Int: Intervals] = [:]
@@ -55,14 +55,14 @@ package struct HistoryStatus: Sendable {
     /// The downsampling of the times without payload.
     private static let absent = Int.max
 
-    /// For one host: `payloadTiers`, with the times that have no payload as the coarsest tier.
+    /// For one source: `payloadTiers`, with the times that have no payload as the coarsest tier.
     var payloadTiersWithAbsent: [Int: Intervals] {
         var tiers = payloadTiers
         tiers[Self.absent] = timesWithoutPayload
         return tiers
     }
 
-    /// For one host.
+    /// For one source.
     var hasPayload: Bool { payloadTiers.values.contains { !$0.subtracting(timesWithoutPayload).isEmpty } }
 
     /// An archive takes no memory or disk.
@@ -82,16 +82,16 @@ package struct HistoryStatus: Sendable {
         return status
     }
 
-    /// Where hosts differ, the coarsest tier is reported.
-    init(_ hosts: [HistoryStatus], _ plan: ScanPlan) {
-        for host in hosts {
-            (bytes, bytesMax) = (bytes &+ host.bytes, bytesMax &+ host.bytesMax)
-            (diskBytes, diskBytesMax) = (diskBytes &+ host.diskBytes, diskBytesMax &+ host.diskBytesMax)
-            diskErrors += host.diskErrors
-            archivedBytes &+= host.archivedBytes
-            for (agent, times) in host.pins { pins[agent, default: Intervals()].formUnion(times) }
+    /// Where sources differ, the coarsest tier is reported.
+    init(_ sources: [HistoryStatus], _ plan: ScanPlan) {
+        for source in sources {
+            (bytes, bytesMax) = (bytes &+ source.bytes, bytesMax &+ source.bytesMax)
+            (diskBytes, diskBytesMax) = (diskBytes &+ source.diskBytes, diskBytesMax &+ source.diskBytesMax)
+            diskErrors += source.diskErrors
+            archivedBytes &+= source.archivedBytes
+            for (agent, times) in source.pins { pins[agent, default: Intervals()].formUnion(times) }
         }
-        hiddenSince = hosts.compactMap(\.hiddenSince).min()
+        hiddenSince = sources.compactMap(\.hiddenSince).min()
         guard let interval = plan.held.bounds else { return }
         self.interval = interval
         gaps = plan.gaps(in: interval)
@@ -105,9 +105,9 @@ package struct HistoryStatus: Sendable {
             }
             return result
         }
-        (tiers, portTiers) = (merged(hosts.map(\.tiers)), merged(hosts.map(\.portTiers)))
-        summaryTiers = merged(hosts.map(\.summaryTiers))
-        payloadTiers = merged(hosts.map(\.payloadTiersWithAbsent)).filter { $0.key != Self.absent }
+        (tiers, portTiers) = (merged(sources.map(\.tiers)), merged(sources.map(\.portTiers)))
+        summaryTiers = merged(sources.map(\.summaryTiers))
+        payloadTiers = merged(sources.map(\.payloadTiersWithAbsent)).filter { $0.key != Self.absent }
     }
 }
 
@@ -120,7 +120,7 @@ extension HistorySnapshot {
     }
 }
 
-/// The status of one host.
+/// The status of one source.
 extension HistoryStatus: WireCodable {
     package func encode(into writer: inout WireWriter) {
         for number in [bytes, bytesMax, diskBytes, diskBytesMax] { writer.write(number) }

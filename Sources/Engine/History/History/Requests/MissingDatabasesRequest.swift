@@ -24,9 +24,9 @@ extension HistoryCoordinator {
     /// By the name of a worker. Those that do not respond are left out.
     package func missingDatabases() async -> [String: DefinitionInputs] {
         await withTaskGroup(of: (name: String, missing: UInt32?).self) { group in
-            for host in hosts() where !host.isDeparting {
-                guard let name = host.nodeName else { continue }
-                group.addTask { (name, try? await host.respond(to: MissingDatabasesRequest())) }
+            for node in sources() where !node.isDeparting {
+                guard let name = node.nodeName else { continue }
+                group.addTask { (name, try? await node.respond(to: MissingDatabasesRequest())) }
             }
             return await group.reduce(into: [:]) { all, worker in
                 all[worker.name] = worker.missing.map { DefinitionInputs(rawValue: UInt16(truncatingIfNeeded: $0)) }

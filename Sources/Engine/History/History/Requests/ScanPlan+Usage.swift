@@ -1,4 +1,4 @@
-// Decides from which hosts each hour of usage is read, and finds the hours whose figures may differ from those of a
+// Decides from which sources each hour of usage is read, and finds the hours whose figures may differ from those of a
 // single server.
 
 internal import AgentCoverage
@@ -13,8 +13,8 @@ extension ScanPlan {
         }
     }
 
-    /// Each host matches its own polls with the times of an address or an ifIndex, so the parts of such an hour may not
-    /// fit together.
+    /// Each source matches its own polls with the times of an address or an ifIndex, so the parts of such an hour may
+    /// not fit together.
     private func changesInSplitHour(_ use: AddressUse, within times: Range<Int64>) -> Bool {
         let shard: Int = self.shard(of: use.address)
         return use.changeTimes.contains { change in
@@ -23,7 +23,7 @@ extension ScanPlan {
         }
     }
 
-    /// The hours in which a shard of these agents had no host for a while, although the cluster was running. Its
+    /// The hours in which a shard of these agents had no source for a while, although the cluster was running. Its
     /// counters give the volume of that time, but not the rates that a single server would have.
     package func hasInterruptedHour(of agents: Set<IPAddress>, in times: Range<Int64>) -> Bool {
         overlaps(interruptedHours, of: agents, times)
@@ -52,10 +52,10 @@ extension ScanPlan {
             let owners = HourOwners(times.map { $0[shard] }, candidates: candidates, surveys: surveys, in: interval)
             if !owners.undividedHours.isEmpty { undividedHours[shard] = owners.undividedHours }
             if !owners.approximateHours.isEmpty { approximateHours[shard] = owners.approximateHours }
-            for host in surveys.indices {
-                times[host][shard] = owners.times[host]
-                let hours: Intervals = owners.splitHours(of: host)
-                if !hours.isEmpty { splitHours[host, default: [:]][shard] = hours }
+            for source in surveys.indices {
+                times[source][shard] = owners.times[source]
+                let hours: Intervals = owners.splitHours(of: source)
+                if !hours.isEmpty { splitHours[source, default: [:]][shard] = hours }
             }
         }
     }

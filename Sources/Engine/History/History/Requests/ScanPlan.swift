@@ -1,4 +1,4 @@
-// Decides from which host each shard is read at each time, and at which level. What no host holds is a gap, and so
+// Decides from which source each shard is read at each time, and at which level. What no source holds is a gap, and so
 // is an outage of the collector.
 
 internal import AgentCoverage
@@ -39,31 +39,31 @@ package struct Coverage {
 }
 
 package struct ScanPlan: Sendable {
-    package typealias Part = (host: PlannedSource, selection: Selection)
+    package typealias Part = (source: PlannedSource, selection: Selection)
 
     package private(set) var parts: [Part] = []
-    /// The times that any host holds of any needed shard.
+    /// The times that any source holds of any needed shard.
     package private(set) var held = Intervals()
-    /// For each needed shard, the times that no host holds.
+    /// For each needed shard, the times that no source holds.
     private(set) var missing: [Int: Intervals] = [:]
     /// The times of which scans could not read some shards or agents, and the number of such scans.
     private(set) var excluded = Intervals(), exclusionCount = 0
-    /// The times at which datagrams of any shard may have been lost before they reached a host. Those that did arrive
+    /// The times at which datagrams of any shard may have been lost before they reached a source. Those that did arrive
     /// are read.
     package private(set) var outages = Intervals()
     /// By needed shard: the times at which even its fullest replica is known to lack datagrams.
     private(set) var incomplete: [Int: Intervals] = [:]
     private let shardCount: Int
     private(set) var surveys: Surveys
-    /// The hosts of `parts`, by their index in `surveys`.
-    private var plannedHosts: [Int: PlannedSource] = [:]
+    /// The sources of `parts`, by their index in `surveys`.
+    private var plannedSources: [Int: PlannedSource] = [:]
     /// By shard; see ``HourOwners/undividedHours``.
     package internal(set) var undividedHours: [Int: Intervals] = [:]
     /// By shard; see ``HourOwners/approximateHours``.
     var approximateHours: [Int: Intervals] = [:]
     /// By shard; see ``hasInterruptedHour(of:in:)``.
     var interruptedHours: [Int: Intervals] = [:]
-    /// By host, and then by shard; see ``Selection/splitHours``.
+    /// By source, and then by shard; see ``Selection/splitHours``.
     var splitHours: [Int: [Int: Intervals]] = [:]
     private let agents: AgentSelector
     private let needed: Set<Int>
@@ -95,7 +95,7 @@ package struct ScanPlan: Sendable {
         outages: [Range<Int64>], identities: IdentityHistory = IdentityHistory(), facts: PastFacts? = nil,
         context: QueryContext, costMax: Int?
     ) {
-        // Hosts differ if some have recorded this interval with another number of shards.
+        // Sources differ if some have recorded this interval with another number of shards.
         let shardCount = surveys.reduce(1) { RecordedIntervals.commonShardCount($0, $1.survey.shardCount) ?? $0 }
         let surveys = surveys.filter { shardCount.isMultiple(of: $0.survey.shardCount) }
         self.shardCount = shardCount
@@ -131,30 +131,30 @@ package struct ScanPlan: Sendable {
     }
 
     /// Sets `held` and `missing`.
-    /// - Returns: for each host, the times of each shard to read there, and their share of what it has recorded.
+    /// - Returns: for each source, the times of each shard to read there, and their share of what it has recorded.
     private mutating func assignShards() -> (times: [[Intervals]], shares: [Double]) {
         held = Intervals()
         let unread = Intervals(union: surveys.flatMap(\.survey.gapCauses).flatMap(\.times.ranges))
         var times = Array(repeating: Array(repeating: Intervals(), count: shardCount), count: surveys.count)
         var left = Array(repeating: Intervals(interval), count: shardCount)
-        // The time that each host is read for and that it holds: a replica's costs are not incurred.
+        // The time that each source is read for and that it holds: a replica's costs are not incurred.
         var shares = Array(repeating: (read: 0.0, held: 0.0), count: surveys.count)
         let candidates = ShardPreference.candidates(in: surveys, shardCount: shardCount, needed: needed)
         for candidate in candidates {
-            let (host, owned) = (candidate.host, candidate.recorded)
-            let taken = left[owned.shard].clamped(to: owned.interval).subtracting(surveys[host].survey.withheld)
-            times[host][owned.shard].formUnion(taken)
+            let (source, owned) = (candidate.source, candidate.recorded)
+            let taken = left[owned.shard].clamped(to: owned.interval).subtracting(surveys[source].survey.withheld)
+            times[source][owned.shard].formUnion(taken)
             held.formUnion(taken)
             if candidate.shortfall.isKnown, !taken.isEmpty {
                 incomplete[owned.shard, default: Intervals()].formUnion(taken)
             }
             for range in taken.ranges { left[owned.shard].remove(range) }
-            // A host without traffic is no substitute for an unreadable one that had some.
+            // A source without traffic is no substitute for an unreadable one that had some.
             if !unread.isEmpty {
-                outages.formUnion(taken.intersection(surveys[host].survey.bypassed).intersection(unread))
+                outages.formUnion(taken.intersection(surveys[source].survey.bypassed).intersection(unread))
             }
-            shares[host].read += Double(taken.duration)
-            shares[host].held += Double(owned.interval.clamped(to: interval).count)
+            shares[source].read += Double(taken.duration)
+            shares[source].held += Double(owned.interval.clamped(to: interval).count)
         }
         for shard in needed { missing[shard] = left[shard] }
         assignHoursOfUsage(&times, among: candidates)
@@ -165,12 +165,12 @@ package struct ScanPlan: Sendable {
 
     private mutating func makeParts(_ times: [[Intervals]], level: Int) {
         parts = []
-        plannedHosts = [:]
+        plannedSources = [:]
         for (index, one) in surveys.enumerated() where times[index].contains(where: { !$0.isEmpty }) {
             var selection = Selection(
                 agents: agents, times: times[index], level: level, summaries: one.survey.summaries, facts: facts)
             selection.splitHours = splitHours[index] ?? [:]
-            // The current host of an agent has seen its new ifIndexes itself.
+            // The current source of an agent has seen its new ifIndexes itself.
             let open = one.survey.ownershipIntervals.filter(\.isOpen).divided(
                 from: one.survey.shardCount, into: shardCount)
             let current = Set(open.map(\.shard))
@@ -178,9 +178,9 @@ package struct ScanPlan: Sendable {
                 let shard = Selection.shard(of: use.address, count: shardCount)
                 return !times[index][shard].isEmpty && !(use.isOnlyAddress && current.contains(shard))
             }
-            let host = PlannedSource(one.host, reading: selection, knownDamage: one.survey.knownDamage)
-            plannedHosts[index] = host
-            parts.append((host, selection))
+            let source = PlannedSource(one.source, reading: selection, knownDamage: one.survey.knownDamage)
+            plannedSources[index] = source
+            parts.append((source, selection))
         }
         let moved = parts.count > 1 ? Set(parts.flatMap(\.selection.shardsOfMovedSwitches)) : []
         let shared = (0..<shardCount).filter { shard in moved.contains(shard) || times.count { !$0[shard].isEmpty } > 1
@@ -188,19 +188,19 @@ package struct ScanPlan: Sendable {
         for index in parts.indices { parts[index].selection.sharedShards = shared }
     }
 
-    /// The hosts that are recording now, each shard with one of them. A replica may lag, so primaries are preferred.
-    var owners: [(host: any HistorySource, shards: Set<Int>, identities: IdentityHistory)] {
-        var hostOfShard: [Int: Int] = [:]
+    /// The sources that are recording now, each shard with one of them. A replica may lag, so primaries are preferred.
+    var owners: [(source: any HistorySource, shards: Set<Int>, identities: IdentityHistory)] {
+        var sourceOfShard: [Int: Int] = [:]
         for (index, one) in surveys.enumerated() {
             let open: [RecordedInterval] = one.survey.ownershipIntervals.filter(\.isOpen)
             for owned in open.divided(from: one.survey.shardCount, into: shardCount) {
-                if owned.isPrimary || hostOfShard[owned.shard] == nil { hostOfShard[owned.shard] = index }
+                if owned.isPrimary || sourceOfShard[owned.shard] == nil { sourceOfShard[owned.shard] = index }
             }
         }
-        return Dictionary(grouping: hostOfShard, by: \.value).map { index, shards in
+        return Dictionary(grouping: sourceOfShard, by: \.value).map { index, shards in
             (
-                surveys[index].host, Set(shards.map(\.key)),
-                plannedHosts[index]?.selection.identities ?? IdentityHistory()
+                surveys[index].source, Set(shards.map(\.key)),
+                plannedSources[index]?.selection.identities ?? IdentityHistory()
             )
         }
     }
@@ -239,7 +239,7 @@ package struct ScanPlan: Sendable {
     }
 
     /// The plan with which to run a query again if scans could not read some of their times. What is left of them on
-    /// those hosts is an unknown share of the traffic, so they are read from a replica, or count as not recorded.
+    /// those sources is an unknown share of the traffic, so they are read from a replica, or count as not recorded.
     /// - Returns: nil if everything was readable.
     package func excluding(_ unreadable: Intervals) -> ScanPlan? {
         guard !held.intersection(unreadable).isEmpty else { return nil }
@@ -250,15 +250,15 @@ package struct ScanPlan: Sendable {
         }
         plan.reassign(addingUnreadableTimesTo: \.withheld)
         for (shard, times) in plan.missing { plan.excluded.formUnion(times.subtracting(missing[shard] ?? Intervals())) }
-        if exclusionCount < ScanPlan.exclusionsMax { plan.readIntactAgents(of: plannedHosts) }
+        if exclusionCount < ScanPlan.exclusionsMax { plan.readIntactAgents(of: plannedSources) }
         plan.exclusionCount += 1
         return plan
     }
 
     /// One damaged part of a merged segment must not cost all agents up to an hour. So what no replica has is read
     /// anyway, and is a lower bound like the traffic during an outage.
-    private mutating func readIntactAgents(of damagedHosts: [Int: PlannedSource]) {
-        let damage = damagedHosts.mapValues { $0.partlyReadable.intersection(excluded) }.filter { !$0.value.isEmpty }
+    private mutating func readIntactAgents(of damagedSources: [Int: PlannedSource]) {
+        let damage = damagedSources.mapValues { $0.partlyReadable.intersection(excluded) }.filter { !$0.value.isEmpty }
         guard !damage.isEmpty else { return }
         for (index, times) in damage {
             surveys[index].survey.withheld = surveys[index].survey.withheld.subtracting(times)
@@ -275,19 +275,20 @@ package struct ScanPlan: Sendable {
         guard !unreadable.isEmpty, surveys.count > 1 else { return nil }
         var plan = self
         plan.reassign(addingUnreadableTimesTo: \.lastResort)
-        return plan.plannedHosts.mapValues(\.selection.times) == plannedHosts.mapValues(\.selection.times) ? nil : plan
+        return plan.plannedSources.mapValues(\.selection.times) == plannedSources.mapValues(\.selection.times)
+            ? nil : plan
     }
 
     private mutating func reassign(addingUnreadableTimesTo avoided: WritableKeyPath<Survey, Intervals>) {
-        for (index, host) in plannedHosts {
-            surveys[index].survey[keyPath: avoided].formUnion(host.unreadable)
-            if let cause = host.gapCause { surveys[index].survey.gapCauses.append(cause) }
+        for (index, source) in plannedSources {
+            surveys[index].survey[keyPath: avoided].formUnion(source.unreadable)
+            if let cause = source.gapCause { surveys[index].survey.gapCauses.append(cause) }
         }
         let times = assignShards().times
         makeParts(times, level: level)
     }
 
-    /// By shard: the times that no host holds.
+    /// By shard: the times that no source holds.
     package var unheld: [Intervals] { (0..<shardCount).map { missing[$0] ?? Intervals() } }
 
     /// The times at which an agent's shard is held.
@@ -302,14 +303,14 @@ package struct ScanPlan: Sendable {
         return complete.overlaps(interval) ? complete : held
     }
 
-    /// Sends a request to each host, and merges the results as they arrive.
+    /// Sends a request to each source, and merges the results as they arrive.
     package func scan<Request: HistoryRequest, Result>(
         _ request: (Selection) -> Request, merge: (Result) throws -> Void
     ) async throws -> ScanReport where Request.Response == Scanned<Result> {
         try await withThrowingTaskGroup(of: Scanned<Result>.self) { group in
-            for (host, selection) in parts {
+            for (source, selection) in parts {
                 let request = request(selection)
-                group.addTask { try await host.respond(to: request) }
+                group.addTask { try await source.respond(to: request) }
             }
             var report = ScanReport()
             for try await response in group {
@@ -340,7 +341,7 @@ package struct ScanPlan: Sendable {
                 changes[range.upperBound, default: 0] -= weight
             }
         }
-        var causes = parts.compactMap(\.host.gapCause) + surveys.flatMap(\.survey.gapCauses)
+        var causes = parts.compactMap(\.source.gapCause) + surveys.flatMap(\.survey.gapCauses)
         let lacking: Intervals = short.values.reduce(into: Intervals()) { $0.formUnion($1) }
         causes.append(GapCause(times: lacking, reason: Shortfalls.reason))
         var gaps: [HistoryGap] = []

@@ -1,27 +1,28 @@
-// The order in which the hosts that have recorded a shard at the same time are tried.
+// The order in which the sources that have recorded a shard at the same time are tried.
 
 internal import Bytes
 
 enum ShardPreference {
     struct Candidate {
         /// An index into the surveys.
-        let host: Int
+        let source: Int
         var recorded: RecordedInterval
         var shortfall = Shortfall.none
 
         func limited(to interval: Range<Int64>, shortfall: Shortfall) -> Candidate {
             Candidate(
-                host: host, recorded: RecordedInterval(shard: recorded.shard, interval: interval), shortfall: shortfall)
+                source: source, recorded: RecordedInterval(shard: recorded.shard, interval: interval),
+                shortfall: shortfall)
         }
     }
 
-    /// The host that lacks least comes first. Among equals the primary does, because a replica may lag. Otherwise the
+    /// The source that lacks least comes first. Among equals the primary does, because a replica may lag. Otherwise the
     /// interval that began last does: a worker knows exactly from which datagram on it has a shard, but datagrams were
     /// still on their way when the previous one gave it up.
     static func candidates(in surveys: Surveys, shardCount: Int, needed: Set<Int>) -> [Candidate] {
-        let all: [Candidate] = surveys.enumerated().flatMap { host, one in
+        let all: [Candidate] = surveys.enumerated().flatMap { source, one in
             one.survey.ownershipIntervals.divided(from: one.survey.shardCount, into: shardCount).map {
-                Candidate(host: host, recorded: $0)
+                Candidate(source: source, recorded: $0)
             }
         }
         let originals = extendedToClusterStart(all.filter(\.recorded.isOriginal), surveys)
@@ -40,12 +41,12 @@ enum ShardPreference {
         return postponing(surveys.map(\.survey.bypassed), in: intactFirst)
     }
 
-    /// Moves some times of each host to the end, so that they are read there only if no other host has them.
+    /// Moves some times of each source to the end, so that they are read there only if no other source has them.
     private static func postponing(_ times: [Intervals], in candidates: [Candidate]) -> [Candidate] {
         guard times.contains(where: { !$0.isEmpty }) else { return candidates }
         func parts(_ select: (Intervals, Intervals) -> Intervals) -> [Candidate] {
             candidates.flatMap { candidate in
-                select(Intervals(candidate.recorded.interval), times[candidate.host]).ranges.map {
+                select(Intervals(candidate.recorded.interval), times[candidate.source]).ranges.map {
                     candidate.limited(to: $0, shortfall: candidate.shortfall)
                 }
             }
@@ -57,23 +58,23 @@ enum ShardPreference {
     /// in order of the former starts, so that of two replicas the one that has the beginning comes first.
     private static func extendedToClusterStart(_ originals: [Candidate], _ surveys: Surveys) -> [Candidate] {
         var originals = originals.ordered { $0.recorded.interval.lowerBound < $1.recorded.interval.lowerBound }
-        let hasArchives = surveys.contains { $0.host is ArchiveSource }
-        // Present hosts are one cluster, whether or not they know its ID.
+        let hasArchives = surveys.contains { $0.source is ArchiveSource }
+        // Present nodes are one cluster, whether or not they know its ID.
         var present = Intervals()
         var byInstallation: [Installation: Intervals] = [:]
         var installations: [Installation] = []
         for original in originals {
-            let (host, recorded) = (original.host, original.recorded)
-            let runs = hasArchives ? surveys[host].survey.runs : []
+            let (source, recorded) = (original.source, original.recorded)
+            let runs = hasArchives ? surveys[source].survey.runs : []
             let installation = runs.last { $0.times.overlaps(recorded.interval) }?.installation ?? .unidentifiedCluster
             installations.append(installation)
             byInstallation[installation, default: Intervals()].insert(recorded.interval)
-            if !(surveys[host].host is ArchiveSource) { present.insert(recorded.interval) }
+            if !(surveys[source].source is ArchiveSource) { present.insert(recorded.interval) }
         }
         for (index, installation) in installations.enumerated() {
             let own = originals[index].recorded.interval
             var start = byInstallation[installation]?.range(containing: own.lowerBound)?.lowerBound ?? own.lowerBound
-            if !(surveys[originals[index].host].host is ArchiveSource) {
+            if !(surveys[originals[index].source].source is ArchiveSource) {
                 start = min(start, present.range(containing: own.lowerBound)?.lowerBound ?? start)
             }
             originals[index].recorded.interval = start..<own.upperBound

@@ -1,4 +1,4 @@
-// The first request of every query: what a host holds, and how much work reading it would be.
+// The first request of every query: what a source holds, and how much work reading it would be.
 
 package import AgentCoverage
 internal import Bytes
@@ -40,7 +40,7 @@ package struct SurveyRequest: HistoryRequest {
 
     package static let number: UInt8 = 0
     package static let needsMemory = false
-    /// For the ``HistoryStatus`` of a host.
+    /// For the ``HistoryStatus`` of a source.
     static let status = SurveyRequest(agents: .all, interval: 0..<historyTimeMax, reading: .status)
 
     package var namedAgents: AgentSelector? {
@@ -154,25 +154,25 @@ extension HistorySnapshot {
     }
 }
 
-typealias Surveys = [(host: any HistorySource, survey: Survey)]
+typealias Surveys = [(source: any HistorySource, survey: Survey)]
 
 package struct Survey: Sendable {
     let shardCount: Int
-    /// The addresses of listed agents, including those that only the host knows by name.
+    /// The addresses of listed agents, including those that only the source knows by name.
     let agents: [IPAddress]
     var ownershipIntervals: [RecordedInterval] = []
     /// By level; levels that are left out cost no more than the last one.
     var costs: [Int] = []
     var status: HistoryStatus?
-    /// The times for which the host reads summaries. The costs are those of the other times.
+    /// The times for which the source reads summaries. The costs are those of the other times.
     var summaries = SummaryTimes()
-    /// The times to read from the host only if no other has them, such as those of an unfinished upload.
+    /// The times to read from the source only if no other has them, such as those of an unfinished upload.
     var lastResort = Intervals()
     var runs: [RecordedRun] = []
     var outages = Intervals()
-    /// The host's times at which the bucket may have traffic of another installation.
+    /// The source's times at which the bucket may have traffic of another installation.
     var archivedElsewhere = Intervals()
-    /// The billed hours that the host has recorded only in part, and whose single polls it has.
+    /// The billed hours that the source has recorded only in part, and whose single polls it has.
     var hoursWithPolls = Intervals()
     var receipts = Receipts()
     /// Of the times without receipts, those at which datagrams had stopped arriving.
@@ -180,15 +180,16 @@ package struct Survey: Sendable {
 
     // The coordinator sets the remaining properties.
 
-    /// The present, before the host was surveyed.
+    /// The present, before the source was surveyed.
     var requestedAt: Int64 = historyTimeMax
     /// Whether the request had ``SurveyRequest/billedHours``.
     var isForBill = false
-    /// The times that must not be read from the host.
+    /// The times that must not be read from the source.
     var withheld = Intervals()
     /// The times that are read although some agents are damaged.
     var knownDamage = Intervals()
-    /// The times at which only a cluster had traffic that may or may not be the host's own. They are read last of all.
+    /// The times at which only a cluster had traffic that may or may not be the source's own. They are read last of
+    /// all.
     var bypassed = Intervals()
     /// The times at which another installation may have received datagrams that are not read.
     var contested = Intervals()

@@ -25,7 +25,7 @@ package struct ScanContext: Sendable {
     /// nil until the leader has sent them.
     package let labels: LabelTable?
     package let profiles: [IPAddress: AgentProfile]
-    /// The ports as far as this host has recorded them. A query knows more: see ``DatedPorts/init(_:identities:)``.
+    /// The ports as far as this source has recorded them. A query knows more: see ``DatedPorts/init(_:identities:)``.
     package let recordedPorts: DatedPorts
     let parallelism: ScanParallelism
     package let isCancelled: @Sendable () -> Bool

@@ -14,9 +14,9 @@ package struct Selection: Sendable {
     package var level = 0
     /// The times at which summaries are read instead of samples.
     package var summaries = SummaryTimes()
-    /// The shards with switches of which other hosts may read other times.
+    /// The shards with switches of which other sources may read other times.
     package var sharedShards: [Int] = []
-    /// By shard: the hours of usage whose polls are merged with those of other hosts; see ``HourOwners``.
+    /// By shard: the hours of usage whose polls are merged with those of other sources; see ``HourOwners``.
     package var splitHours: [Int: Intervals] = [:]
     package var identities = IdentityHistory()
     /// nil if the current labels, links and hosts apply.

@@ -1,4 +1,4 @@
-// Decides for which times of a query a host reads hourly summaries, daily ones, or samples. It does so once, in the
+// Decides for which times of a query a source reads hourly summaries, daily ones, or samples. It does so once, in the
 // survey, so that all scans of the query read the same.
 
 internal import Bytes
@@ -22,18 +22,18 @@ package struct SummaryNeeds: Sendable {
     package let purpose: Purpose
     /// The coarsest tier that suits its step; nil if that is shorter than an hour.
     var tierMax: SummaryTier? = .daily
-    /// The number of hosts, which share the query's budget for samples.
-    var hostCount = 1
+    /// The number of sources, which share the query's budget for samples.
+    var sourceCount = 1
     var damaged = SummaryTimes()
     var damagedSamples = Intervals()
 
     package init(
-        purpose: Purpose, tierMax: SummaryTier? = .daily, hostCount: Int = 1, damaged: SummaryTimes = SummaryTimes(),
+        purpose: Purpose, tierMax: SummaryTier? = .daily, sourceCount: Int = 1, damaged: SummaryTimes = SummaryTimes(),
         damagedSamples: Intervals = Intervals()
     ) {
         self.purpose = purpose
         self.tierMax = tierMax
-        self.hostCount = hostCount
+        self.sourceCount = sourceCount
         self.damaged = damaged
         self.damagedSamples = damagedSamples
     }
@@ -52,14 +52,14 @@ extension SummaryNeeds: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(purpose)
         writer.write(tierMax)
-        writer.write(hostCount)
+        writer.write(sourceCount)
         writer.write(damaged)
         writer.write(damagedSamples)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         self.init(purpose: try reader.value(), tierMax: try reader.value(SummaryTier?.self))
-        hostCount = try reader.integer(in: 1...Int.max)
+        sourceCount = try reader.integer(in: 1...Int.max)
         damaged = try reader.value()
         damagedSamples = try reader.value()
     }
@@ -171,7 +171,7 @@ struct SummaryChoice {
     /// How the samples that a scan of these times would read compare with the summaries.
     private func sampleQuality(at times: Intervals) -> (usable: Intervals, preferred: Intervals) {
         let levels = times.ranges.flatMap { snapshot.levels(in: $0, for: .frames) }
-        let readers = max(1, min(needs.hostCount, agents?.count ?? .max))
+        let readers = max(1, min(needs.sourceCount, agents?.count ?? .max))
         let finest = snapshot.finestLevel(of: levels, agents: agents, costMax: sampleCostMax / readers)
         var quality = (usable: Intervals(), preferred: Intervals())
         for one in levels {

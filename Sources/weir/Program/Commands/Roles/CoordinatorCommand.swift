@@ -79,7 +79,7 @@ struct CoordinatorCommand {
         let control = try ControlPlane(
             settings,
             ControlPlane.Node(
-                hosts: { view.hosts }, historyNodes: { view.historyHosts }, clock: view.clock, events: events, definitions: definitions,
+                hosts: { view.hosts }, historyNodes: { view.historyNodes }, clock: view.clock, events: events, definitions: definitions,
                 ingest: { view.snapshot?.received ?? IngestCounters(allowLists: AllowLists(isListening: false)).snapshot },
                 forwarding: { view.snapshot?.members.flatMap(\.forwarding) ?? [] },
                 records: .cluster(store) { await late.node?.isLeading ?? false },

@@ -64,7 +64,7 @@ struct ServeCommand {
 
         let supervisor = Supervisor(clock: .machine.following(clock), isStepping: settings.replay != nil, logger: logger)
         var node = ControlPlane.Node(
-            hosts: { pool.hosts }, historyNodes: { [pool.history ?? DisabledHistory()] + (demoHistory?.hosts ?? []) },
+            hosts: { pool.hosts }, historyNodes: { [pool.history ?? DisabledHistory()] + (demoHistory?.nodes ?? []) },
             clock: clock, events: events,
             definitions: definitions, ingest: { counters.snapshot }, forwarding: { collectors.statistics },
             records: dataDirectory(settings).map(RecordBackend.directory) ?? .none, speaker: speaker,

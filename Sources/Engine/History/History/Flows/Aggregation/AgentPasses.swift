@@ -55,7 +55,7 @@ struct AgentPasses {
     private func maySplit(_ table: CellTable) -> Bool { count < Self.countMax && !table.summary.isTruncated }
 
     func retainBestCells(of table: CellTable) {
-        // Other hosts may have further samples of a shared shard.
+        // Other history sources may have further samples of a shared shard.
         let shared = Set(selection.sharedShards)
         let isFinal = table.groupOrigins.map { $0.kind == .numbered && !shared.contains(selection.shard(of: $0.agent)) }
             .gathered(table.groupOfCell)

@@ -1,5 +1,6 @@
-// For the modes that use one data source per key: retains the best cell of each key while the responses of hosts
-// arrive. Each host has its own best cell, so retaining all would take more memory and time with every worker.
+// For the modes that use one data source per key: retains the best cell of each key while the responses of history
+// sources arrive. Each history source has its own best cell, so retaining all would take more memory and time with
+// every worker.
 
 internal import Bytes
 internal import FlowLanguage
@@ -19,8 +20,9 @@ struct BestCells {
 
     init(_ kept: FlowScan.KeptCell) { self.kept = kept }
 
-    /// - Parameter cells: the rates of one host.
-    /// - Returns: those that it has not taken, because they lack the samples of other hosts or there is no room.
+    /// - Parameter cells: the rates of one history source.
+    /// - Returns: those that it has not taken, because they lack the samples of other history sources or there is no
+    ///   room.
     mutating func take(from cells: FlowCells, _ selection: Selection) -> FlowCells {
         let shared = Set(selection.sharedShards)
         if best.isEmpty {

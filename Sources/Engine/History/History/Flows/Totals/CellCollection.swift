@@ -1,4 +1,4 @@
-// Collects the cells of a flow query from all hosts. The largest sums need only a few of them: up to three requests
+// Collects the cells of a flow query from all sources. The largest sums need only a few of them: up to three requests
 // give the same ranking and the same rest as all cells would (Cao and Wang, "Efficient top-K query calculation in
 // distributed networks", 2004).
 
@@ -9,11 +9,11 @@ struct CellCollection {
     private(set) var report = ScanReport()
     private let scan: FlowScan
     private var handle: ScanHandle
-    private let isOnlyHost: Bool
-    /// The hosts that have omitted cells, and what the others have sent.
+    private let isOnlySource: Bool
+    /// The sources that have omitted cells, and what the others have sent.
     private var pending: [ScanPlan.Part]
     private var complete: FlowCells
-    /// The most that any cell lacks, including those that no host has sent.
+    /// The most that any cell lacks, including those that no source has sent.
     private var missingMax = 0.0
 
     /// Most queries have fewer cells, and need only one request.
@@ -27,14 +27,14 @@ struct CellCollection {
         self.scan = scan
         self.handle = handle
         pending = parts
-        isOnlyHost = parts.count == 1
+        isOnlySource = parts.count == 1
         cells = FlowCells(function)
         complete = cells
         guard let count, function == .rate else {
             try await request(.all)
             return
         }
-        try await request(.largest(isOnlyHost ? count : max(2 * count, Self.firstCountMin)))
+        try await request(.largest(isOnlySource ? count : max(2 * count, Self.firstCountMin)))
         if !pending.isEmpty, missingMax >= cells.value(atRank: count) {
             try await request(.atLeast(cells.value(atRank: count) / Double(pending.count)))
         }
@@ -60,8 +60,8 @@ struct CellCollection {
         try await withThrowingTaskGroup(of: (ScanPlan.Part, CellsRequest, Scanned<ChosenCells>).self) { group in
             for part in parts {
                 let request = CellsRequest(
-                    selection: part.selection, scan: scan, handle: handle, choice: choice, isOnlyHost: isOnlyHost)
-                group.addTask { (part, request, try await part.host.respond(to: request)) }
+                    selection: part.selection, scan: scan, handle: handle, choice: choice, isOnlySource: isOnlySource)
+                group.addTask { (part, request, try await part.source.respond(to: request)) }
             }
             for try await (part, request, response) in group {
                 let chosen = response.result

@@ -19,8 +19,8 @@ struct CellsRequest: HistoryRequest {
     let scan: FlowScan
     let handle: ScanHandle
     let choice: CellChoice
-    /// No other host has samples, so the largest cells are those of the result.
-    var isOnlyHost = false
+    /// No other source has samples, so the largest cells are those of the result.
+    var isOnlySource = false
 
     static let number: UInt8 = 110
 
@@ -28,14 +28,14 @@ struct CellsRequest: HistoryRequest {
         let retained = context.ownStore.retainedTotals
         let key = RetainedTotals.Key(handle.id, selection)
         let totals = try retained.take(key) ?? count(context)
-        let chosen = ChosenCells(of: totals.cells, choice, isOnlyHost: isOnlyHost)
+        let chosen = ChosenCells(of: totals.cells, choice, isOnlySource: isOnlySource)
         let isLast = if case .listed = choice { true } else { isFinished(by: chosen) }
         if !isLast, !context.isCancelled() { retained.retain(totals, as: key, context) }
         return Scanned(report: totals.report, result: chosen)
     }
 
-    /// Whether no further request to the host is needed.
-    func isFinished(by response: ChosenCells) -> Bool { isOnlyHost || response.cells.omitted == nil }
+    /// Whether no further request to the source is needed.
+    func isFinished(by response: ChosenCells) -> Bool { isOnlySource || response.cells.omitted == nil }
 
     private func count(_ context: ScanContext) throws -> ScanTotals {
         let all = try FlowScan.totals(of: [scan] + handle.sharedScans, selection, context)
@@ -55,7 +55,7 @@ extension CellsRequest {
         writer.write(word: handle.id)
         writer.write(handle.sharedScans)
         writer.write(choice)
-        writer.write(isOnlyHost)
+        writer.write(isOnlySource)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -63,7 +63,7 @@ extension CellsRequest {
         selection = try reader.value()
         handle = ScanHandle(id: try reader.word(), sharedScans: try reader.value())
         choice = try reader.value()
-        isOnlyHost = try reader.value()
+        isOnlySource = try reader.value()
         guard handle.sharedScans.count <= ScanHandle.sharedScansMax else { throw reader.fault(.badValue) }
     }
 }

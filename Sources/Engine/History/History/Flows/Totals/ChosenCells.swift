@@ -1,4 +1,4 @@
-// Some of the cells that a host has counted, and the sum of the others.
+// Some of the cells that a source has counted, and the sum of the others.
 
 internal import Bytes
 internal import FlowLanguage
@@ -21,22 +21,22 @@ struct ChosenCells: Sendable {
     /// Further requests cost more than they save, unless they omit most cells.
     private static let reductionMin = 4
 
-    init(of table: CellTable, _ choice: CellChoice, isOnlyHost: Bool = false) {
+    init(of table: CellTable, _ choice: CellChoice, isOnlySource: Bool = false) {
         cells = table.summary
-        let hasOmitted = table.tallies.function == .rate && choose(choice, from: table, isOnlyHost: isOnlyHost)
+        let hasOmitted = table.tallies.function == .rate && choose(choice, from: table, isOnlySource: isOnlySource)
         if !hasOmitted { cells = table.exported(table.nonemptyCells) }
     }
 
     /// - Returns: false if all cells have to be sent.
-    private mutating func choose(_ choice: CellChoice, from table: CellTable, isOnlyHost: Bool) -> Bool {
+    private mutating func choose(_ choice: CellChoice, from table: CellTable, isOnlySource: Bool) -> Bool {
         if case .all = choice { return false }
         let flows = table.flowCells
         let values = table.tallies.values(of: flows)
         // A partial sum is a lower bound only without negative values.
-        guard isOnlyHost || values.allSatisfy({ $0 >= 0 }) else { return false }
-        let isChosen = choice.marks(flows, values, of: table, withTies: isOnlyHost)
+        guard isOnlySource || values.allSatisfy({ $0 >= 0 }) else { return false }
+        let isChosen = choice.marks(flows, values, of: table, withTies: isOnlySource)
         let chosen = flows.gathered(Vector(indicesBelow: flows.count) { isChosen[$0] })
-        let omitsAnyShare = isOnlyHost || table.count > table.summary.countMax
+        let omitsAnyShare = isOnlySource || table.count > table.summary.countMax
         guard chosen.count * (omitsAnyShare ? 1 : Self.reductionMin) < flows.count else { return false }
         let omitted = Vector(indicesBelow: flows.count) { !isChosen[$0] }
         cutoff = omitted.reduce(0) { max($0, values[code: $1]) }
@@ -65,7 +65,7 @@ extension CellChoice {
         }
     }
 
-    /// A listed flow may have a margin on a host that has counted none of its samples.
+    /// A listed flow may have a margin on a source that has counted none of its samples.
     fileprivate func margins(of chosen: Vector, in table: CellTable) -> Vector {
         guard table.summary.margins != nil else { return [] }
         let keys = if case .listed(let listed) = self { table.keys(of: listed) } else { table.keys(of: chosen) }
