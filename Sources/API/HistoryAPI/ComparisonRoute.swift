@@ -12,18 +12,16 @@ package import TrafficQueries
 
 package struct ComparisonRoute: Sendable {
     private let flowQueries: HistoryFlowResolver
-    private let labels: LabelResolver
     private let traffic: TrafficService
     private let monitor: FabricMonitor
     private let hosts: HostMonitor
     private let indent: Int
 
     package init(
-        flowQueries: HistoryFlowResolver, labels: LabelResolver, traffic: TrafficService,
+        flowQueries: HistoryFlowResolver, traffic: TrafficService,
         monitor: FabricMonitor, hosts: HostMonitor, indent: Int
     ) {
         self.flowQueries = flowQueries
-        self.labels = labels
         self.traffic = traffic
         self.monitor = monitor
         self.hosts = hosts

@@ -12,12 +12,10 @@ internal import Transport
 
 package struct SampleRoutes: Sendable {
     private let flowQueries: HistoryFlowResolver
-    private let labels: LabelResolver
     private let traffic: TrafficService
 
-    package init(flowQueries: HistoryFlowResolver, labels: LabelResolver, traffic: TrafficService) {
+    package init(flowQueries: HistoryFlowResolver, traffic: TrafficService) {
         self.flowQueries = flowQueries
-        self.labels = labels
         self.traffic = traffic
     }
 

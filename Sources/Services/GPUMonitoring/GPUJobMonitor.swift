@@ -20,7 +20,8 @@ internal import Synchronization
 package import Workloads
 
 package actor GPUJobMonitor {
-    private let queries: QueryCoordinator
+    /// Work for a single request uses that of the request instead.
+    private let jobQueries: QueryCoordinator
     private let fabric: FabricMonitor
     private let directory: HostMonitor
     private let workloads: CurrentWorkloads
@@ -46,7 +47,7 @@ package actor GPUJobMonitor {
 
     package init(queries: QueryCoordinator, fabric: FabricMonitor, directory: HostMonitor, workloads: CurrentWorkloads)
     {
-        (self.queries, self.fabric, self.workloads) = (queries, fabric, workloads)
+        (jobQueries, self.fabric, self.workloads) = (queries, fabric, workloads)
         self.directory = directory
     }
 
@@ -81,7 +82,7 @@ package actor GPUJobMonitor {
         guard let report else { return false }
         let period = min(Self.periodSecondsMax, Int(report.cpuSeconds / Self.cpuShare))
         let slack = forRequest ? 10 + Int(2 * report.cpuSeconds) : 0
-        let age = abs(queries.now.nanoseconds - report.interval.upperBound)
+        let age = abs(jobQueries.now.nanoseconds - report.interval.upperBound)
         return period > 0 && age < Int64(period + slack) * Self.second
     }
 
@@ -91,7 +92,7 @@ package actor GPUJobMonitor {
         if !isRecent(forRequest: true) {
             let fabricReport = await fabric.current(reportingTo: completeness)
             guard fabricReport.survey.hasRDMA || report != nil else {
-                let interval = Self.interval(of: JobTracker.reportLength, until: queries.now.nanoseconds + 1)
+                let interval = Self.interval(of: JobTracker.reportLength, until: jobQueries.now.nanoseconds + 1)
                 let analysis = try await JobAnalysis(
                     RDMAScan(interval), interval: interval, environment(fabricReport), findsCollisions: false)
                 return tracker.report(analysis, isCurrent: true)
@@ -173,7 +174,7 @@ package actor GPUJobMonitor {
     }
 
     private func refresh(at time: Int64?) async throws {
-        let now = time ?? queries.now.nanoseconds
+        let now = time ?? jobQueries.now.nanoseconds
         let window = Self.interval(of: Self.windowLength, until: now + 1)
         let interval = Self.interval(of: JobTracker.reportLength, until: now + 1)
         let completeness = Completeness()
@@ -181,7 +182,7 @@ package actor GPUJobMonitor {
         let readings = try await gpuReadings(at: Instant(nanoseconds: now))
         let fabricReport = await fabric.report
         try await directory.refresh()
-        let history: HistoryCoordinator = queries.reporting(to: completeness).history
+        let history: HistoryCoordinator = jobQueries.reporting(to: completeness).history
         let analysis = try await history.scanRDMA(in: window, from: .live, isExact: true) { scan in
             await self.updateHosts(for: scan, fabricReport.survey, readings: readings)
             return try await JobAnalysis(
@@ -198,7 +199,8 @@ package actor GPUJobMonitor {
     }
 
     private func gpuReadings(at instant: Instant) async throws -> [IPAddress: GPUReading] {
-        try await read(["nvml_gpu_utilization", "nvml_energy", "nvml_processes"], at: instant, queries).reduce(into: [:]
+        try await read(["nvml_gpu_utilization", "nvml_energy", "nvml_processes"], at: instant, jobQueries).reduce(
+            into: [:]
         ) {
             found, row in
             guard let load = row.readings[0] else { return }

@@ -119,8 +119,6 @@ package final class HistoryService: Sendable {
             return try snapshot(of: scope)
         }
         if isPersistent { store.backups = backups }
-        // What is retained from now on is dated by this call.
-        store.removeExpiredScanResults(at: JobClock.machine.elapsed())
         startThread(named: "weir-compaction") { [self] in
             while compactions.take(interval: .zero) != nil { store.compactIfFull() }
             // The last write must not overlap with a compaction.
@@ -128,7 +126,6 @@ package final class HistoryService: Sendable {
         }
         startThread(named: "weir-history") { [self] in
             while !stopping.wait(atMost: .milliseconds(250)) {
-                store.removeExpiredScanResults(at: JobClock.machine.elapsed())
                 maintain(isLast: false)
                 backups.expire()
             }

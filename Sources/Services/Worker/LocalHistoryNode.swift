@@ -4,6 +4,7 @@
 internal import AgentRecords
 package import BGP
 internal import Bytes
+internal import Clocks
 package import FlowLanguage
 package import History
 package import HistoryStorage
@@ -20,6 +21,7 @@ package final class LocalHistoryNode: HistoryNode {
     private let executors: [ShardExecutor]
     private let workloads: CurrentWorkloads
     private let current = Mutex(Current())
+    private let endedStores: Mutex<[HistoryStore]> = Mutex([])
 
     private struct Current {
         var topology = Topology.empty
@@ -63,7 +65,10 @@ package final class LocalHistoryNode: HistoryNode {
     }
 
     /// A node for a history that is no longer being recorded. It uses this one's threads and live state.
-    package func node(ofEnded store: HistoryStore) -> any HistoryNode { EndedHistory(store: store, live: self) }
+    package func node(ofEnded store: HistoryStore) -> any HistoryNode {
+        endedStores.withLock { $0.append(store) }
+        return EndedHistory(store: store, live: self)
+    }
 
     private struct EndedHistory: HistoryNode {
         let store: HistoryStore
@@ -107,6 +112,14 @@ package final class LocalHistoryNode: HistoryNode {
                     store: store, environment: environment, topology: current.topology, routes: current.routes,
                     deviceNames: current.deviceNames, assignedNames: current.assignedNames, workloads: workloads,
                     labels: current.labels, parallelism: parallelism, isCancelled: isCancelled))
+        }
+    }
+
+    var expiryJob: Job {
+        Job("history-scan-results", every: .seconds(5)) { [self] clock in
+            for store in [service.store] + endedStores.withLock({ $0 }) {
+                store.removeExpiredScanResults(at: clock.elapsed())
+            }
         }
     }
 

@@ -131,6 +131,7 @@ extension ExecutorPool {
     /// The jobs that run beside the executors.
     /// - Parameter memoryMax: the limit of the process in bytes.
     package func jobs(memoryMax: Int, logger: Logger) -> [Job] {
-        [MemoryLimit(self, bytesMax: memoryMax, logger: logger).job, history?.namingJob].compactMap(\.self)
+        [MemoryLimit(self, bytesMax: memoryMax, logger: logger).job, history?.namingJob, history?.expiryJob].compactMap(
+            \.self)
     }
 }

@@ -76,10 +76,8 @@ package final class ResultCache<Key: Equatable & Sendable, Value: Sendable>: Sen
         let lifetime: Duration = reuse.lifetime(cost: now - begin)
         stored.withLock { stored in
             stored.removeAll { $0.key == key || $0.expiry + retention < now }
-            stored =
-                stored.suffix(countMax - 1) + [
-                    Stored(key: key, value: value, lifetime: lifetime, expiry: now + lifetime)
-                ]
+            if stored.count >= countMax { stored.remove(at: stored.firstIndex { $0.expiry <= now } ?? 0) }
+            stored.append(Stored(key: key, value: value, lifetime: lifetime, expiry: now + lifetime))
         }
         return value
     }

@@ -44,6 +44,12 @@ struct ResultCacheTests {
         #expect(cache["a"]?.value == 1 && cache["a"]?.isFresh == false)
     }
 
+    @Test func expiredResultsAreEvictedFirst() async throws {
+        _ = try await result("lasting", computing: 1, in: 6)
+        for key in ["a", "b"] { _ = try await result(key, computing: 1, reuse: .never) }
+        #expect(cache["lasting"]?.isFresh == true && cache["a"] == nil)
+    }
+
     @Test func oldResultsMakeRoom() async throws {
         for key in ["a", "b", "c"] { _ = try await result(key, computing: 1) }
         #expect(["a", "b", "c"].map { cache[$0] != nil } == [false, true, true])

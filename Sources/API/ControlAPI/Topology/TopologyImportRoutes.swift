@@ -10,7 +10,6 @@ internal import MetricCatalogue
 internal import NetworkTopology
 internal import NIOCore
 internal import QueryDistribution
-internal import QueryScope
 internal import ResponseCodes
 internal import TopologyImport
 package import TrafficQueries
@@ -110,7 +109,7 @@ package enum TopologyImportRoutes {
                 try topology(of: file, NodeInterfaces(), skipsConflicts: file.hasReportedNames)
             }
             // An import does not depend on the workers, and its response is not partial without them.
-            let known = try? await NodeInterfaces(result, traffic.queries(for: request).reporting(to: Completeness()))
+            let known = try? await NodeInterfaces(result, traffic.reader(for: request).ignoringGaps.queries)
             if file.hasReportedNames {
                 result = try await onFileThread { try topology(of: file, known ?? NodeInterfaces()) }
             }

@@ -20,7 +20,7 @@ extension CountingMonitor {
         let stored = report.liveness.inventory
         func isSelected(_ agent: IPAddress) -> Bool { scope.agents.selects(agent, in: stored) }
         // The evidence has the ifIndexes that were sent.
-        let renumbered = await queries.history.identities().renumbered(since: window.lowerBound)
+        let renumbered = await jobQueries.history.identities().renumbered(since: window.lowerBound)
         known.addLinks(of: graph, stored) { scope.agents.mayInclude($0) && !renumbered.contains($0) }
         known.addSamplingSwitches(of: graph, stored, during: window, among: isSelected)
         // In a part of the network, packets also enter at fabric ports.
@@ -32,7 +32,7 @@ extension CountingMonitor {
         let report = await fabric.report
         let ports = report.liveness.inventory.unsampledIfIndexes(in: report.survey.inventory)
         // The evidence has the ifIndexes that were sent.
-        let renumbered = await queries.history.identities().renumbered(since: start)
+        let renumbered = await jobQueries.history.identities().renumbered(since: start)
         return ports.filter { !renumbered.contains($0.key) }
     }
 }

@@ -39,7 +39,8 @@ package actor CountingMonitor: PersistentService {
         let expiry = ContinuousClock.now + CountingMonitor.searchLifetime
     }
 
-    let queries: QueryCoordinator
+    /// Work for a request uses that of the request instead.
+    let jobQueries: QueryCoordinator
     let fabric: FabricMonitor
     private let store: RecordStore
     private let logger: Logger
@@ -79,7 +80,7 @@ package actor CountingMonitor: PersistentService {
         queries: QueryCoordinator, fabric: FabricMonitor, records: RecordBackend, leader: LeaderStatus, logger: Logger,
         isReplay: @escaping @Sendable () -> Bool
     ) {
-        self.queries = queries
+        jobQueries = queries
         self.fabric = fabric
         self.logger = logger
         self.isReplay = isReplay
@@ -87,7 +88,7 @@ package actor CountingMonitor: PersistentService {
         persistence = Persistence(of: "the counting rules", leader: leader)
     }
 
-    private var dataTime: Int64 { max(0, queries.now.nanoseconds) }
+    private var dataTime: Int64 { max(0, jobQueries.now.nanoseconds) }
 
     /// Queries enter a new epoch when its rules are ready, unless the job is late.
     private var now: Int64 { recentlyPrepared ?? dataTime }
@@ -266,18 +267,18 @@ package actor CountingMonitor: PersistentService {
 
     private func prepare() async throws {
         let now = dataTime
-        try await updateTimeline(at: now, queries)
+        try await updateTimeline(at: now, jobQueries)
         // In a huge fabric an inference takes seconds, for which no page should wait.
         guard await fabric.report.isComplete, await fabric.report.survey.portCount > FabricMonitor.hugeFabric else {
             return
         }
         let windows = CountingTimeline.windows(at: now)
-        _ = try await inference(.network, windows[0], queries, isForJob: true)
+        _ = try await inference(.network, windows[0], jobQueries, isForJob: true)
         let recent = max(0, now - Self.preparedLength)..<now
         let past = windows.dropFirst().filter { !timeline.covers($0.clamped(to: recent)) }
         unreusableWindows.removeAll { !past.contains($0) }
         for window in past where !unreusableWindows.contains(window) {
-            guard let inference = try? await inference(.network, window, queries, isForJob: true) else { continue }
+            guard let inference = try? await inference(.network, window, jobQueries, isForJob: true) else { continue }
             if !inference.isUsable() { unreusableWindows.append(window) }
         }
         prepared = now

@@ -155,10 +155,10 @@ struct APIRoutes: Sendable {
             flowQueries: flowQueries, labels: labels, traffic: traffic, hosts: control.model.hosts,
             indent: indent)
         let comparison = ComparisonRoute(
-            flowQueries: flowQueries, labels: labels, traffic: traffic,
+            flowQueries: flowQueries, traffic: traffic,
             monitor: control.model.fabric,
             hosts: control.model.hosts, indent: indent)
-        let samples = SampleRoutes(flowQueries: flowQueries, labels: labels, traffic: traffic)
+        let samples = SampleRoutes(flowQueries: flowQueries, traffic: traffic)
         let metrics = HistoryMetricRoutes(
             resolver: resolver, traffic: traffic, prometheusHistory: prometheusHistory, indent: indent
         )

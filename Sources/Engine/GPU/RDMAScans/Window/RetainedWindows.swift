@@ -15,7 +15,8 @@ package final class RetainedWindows: ReaderCache {
     }
 
     private struct State {
-        var slots: [Key: (slot: Slot, lastUse: Duration)] = [:]
+        /// A slot is idle since the first call of `removeExpired` after its last use.
+        var slots: [Key: (slot: Slot, idleSince: Duration?)] = [:]
         /// As of the last call of `removeExpired`.
         var now: Duration = .zero
         /// After a release. With their full budget, the windows would reach the memory limit again at once.
@@ -73,7 +74,7 @@ package final class RetainedWindows: ReaderCache {
         state.withLock { state in
             let key = Key(source: scope.source, archive: scope.archive)
             let slot = state.slots[key]?.slot ?? Slot()
-            state.slots[key] = (slot, state.now)
+            state.slots[key] = (slot, nil)
             return slot
         }
     }
@@ -82,7 +83,10 @@ package final class RetainedWindows: ReaderCache {
         state.withLock { state in
             state.now = now
             if let reduced = state.reducedBudget, reduced.until <= now { state.reducedBudget = nil }
-            state.slots = state.slots.filter { now - $0.value.lastUse <= Self.idleTimeMax }
+            for (key, entry) in state.slots {
+                let idleSince: Duration = entry.idleSince ?? now
+                state.slots[key] = now - idleSince <= Self.idleTimeMax ? (entry.slot, idleSince) : nil
+            }
         }
     }
 }

@@ -83,7 +83,7 @@ struct BenchServer: Sendable {
             HistoryFlowRoutes(
                 flowQueries: flowQueries, labels: labels, traffic: traffic, hosts: model.hosts, indent: indent
             ).routes
-        routes += SampleRoutes(flowQueries: flowQueries, labels: labels, traffic: traffic).routes
+        routes += SampleRoutes(flowQueries: flowQueries, traffic: traffic).routes
         routes +=
             HistoryMetricRoutes(
                 resolver: resolver, traffic: traffic, prometheusHistory: nil, indent: indent
