@@ -236,7 +236,7 @@ let package = Package(
         module(
             "Engine/Health/FabricHealth",
             [
-                "AgentCoverage", "AgentRecords", "Bytes", "FlowLanguage", "HostLocation", "JSON", "Labels", "NetworkModel",
+                "AgentCoverage", "AgentRecords", "Alerts", "Bytes", "FlowLanguage", "HostLocation", "JSON", "Labels", "NetworkModel",
                 "NetworkTopology", "Packets",
             ],
             pure),

@@ -8,7 +8,7 @@ import Testing
 
 private func cable(_ agent: Int, _ port: Int) -> AlertCondition {
     var cable = condition(agent, port, .critical)
-    cable.subjects = ["cable \(agent) \(port)"]
+    cable.subjects = [AlertSubject("cable \(agent) \(port)")]
     cable.pollingCycle = 30 * second
     return cable
 }

@@ -7,7 +7,7 @@ import Testing
 @Suite struct DeferredMailboxTests {
     @Test func aWaitingIncidentIsReopenedAndFinallyGivenUp() throws {
         var cable = condition(1, 1, .critical)
-        cable.subjects = ["cable"]
+        cable.subjects = [AlertSubject("cable")]
         cable.pollingCycle = 30 * second
         var bench = Bench()
         bench.rule = AlertRule(.problem, name: "link_down", destinations: ["noc": .info])

@@ -198,9 +198,9 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         var errors = condition(1, 1)
         var loss = condition(2, 1)
         var congestion = condition(1, 2, .critical)
-        errors.subjects = ["cable"]
-        loss.subjects = ["cable"]
-        congestion.subjects = ["cable"]
+        errors.subjects = [AlertSubject("cable")]
+        loss.subjects = [AlertSubject("cable")]
+        congestion.subjects = [AlertSubject("cable")]
         congestion.isSecondary = true
         bench.rule = AlertRule(.problem, name: "errors", destinations: ["noc": .info])
         bench.otherRules = [AlertRule(.problem, name: "silent_loss", destinations: ["noc": .info])]
@@ -250,9 +250,9 @@ func json(_ text: String) throws -> JSONValue { try RelaxedJSON.parse(Array(text
         var cause = condition(1, 1)
         var near = condition(1, 2)
         var far = condition(2, 1)
-        cause.subjects = ["switch"]
-        near.subjects = ["switch"]
-        far.subjects = ["switch"]
+        cause.subjects = [AlertSubject("switch")]
+        near.subjects = [AlertSubject("switch")]
+        far.subjects = [AlertSubject("switch")]
         near.isSecondary = true
         far.isSecondary = true
         bench.mutes = [try MuteDefinition(json: json("{switches:['10.0.0.1']}"))]

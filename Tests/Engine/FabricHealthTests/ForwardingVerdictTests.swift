@@ -78,7 +78,9 @@ import Testing
         var stored: FabricProblem = live
         live.involved = [survey.inventory.location(agent: b, ifIndex: nil)]
         #expect(verdict(with: [stored]).findings.isEmpty)
-        stored.restoreInvolved(from: ["flooding \(origin) 1"], floodedAgents: live.floodedAgents, in: survey)
+        stored.restoreInvolved(
+            from: [Subject.forwarding(SwitchPort(origin, 1), isFlood: true)], floodedAgents: live.floodedAgents,
+            in: survey)
         #expect(verdict(with: [stored]).findings.map(\.kind) == [.broadcastStorm])
     }
 

@@ -196,7 +196,7 @@ extension PortTimeline {
         loop.harm = Harm(endangeredPerSecond: 1e5)
         verdict.add([loop], during: 0..<hour)
         #expect(concluded(verdict).map(\.kind) == [.discards], "its port is not on the path")
-        loop.restoreInvolved(from: ["flooding \(a) 4"], in: survey)
+        loop.restoreInvolved(from: [Subject.forwarding(SwitchPort(a, 4), isFlood: true)], in: survey)
         verdict.add(drops("unknown", perSecond: 5, at: b), during: 0..<hour)
         verdict.add([loop], during: 0..<hour)
         #expect(concluded(verdict).map(\.kind) == [.bridgingLoop, .discards])

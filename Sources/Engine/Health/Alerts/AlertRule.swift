@@ -42,7 +42,7 @@ package struct AlertCondition: Equatable, Sendable {
     /// news.
     package var isDormant = false
     /// Conditions that have a subject in common have one cause.
-    package var subjects: [String] = []
+    package var subjects: [AlertSubject] = []
     /// The agents that a loop or a storm has flooded. Unlike subjects, they do not join conditions.
     package var floodedAgents: [IPAddress] = []
     /// The LAG of its cable, and the traffic that congests it.
@@ -54,7 +54,7 @@ package struct AlertCondition: Equatable, Sendable {
     /// Its rack and pod.
     package var areas: [IncidentObject] = []
     /// The subjects of a likely cause, for a condition that has an alert of its own nevertheless.
-    package var suspectedSubjects: [String] = []
+    package var suspectedSubjects: [AlertSubject] = []
     /// Whether it is only an effect of another condition. It then neither opens an incident nor keeps one open.
     package var isSecondary = false
     /// How far apart the polls of one event can be. Within that time, similar conditions join at a common cause.

@@ -94,7 +94,7 @@ struct Candidates: Sendable {
     /// Divides conditions into the causes of separate incidents.
     static func groups(_ conditions: [AlertCondition], of rule: AlertRule) -> [[[AlertCondition]]] {
         var causes: [[AlertCondition]] = []
-        var causeOfSubject: [String: Int] = [:]
+        var causeOfSubject: [AlertSubject: Int] = [:]
         for condition in conditions {
             let index = condition.subjects.lazy.compactMap { causeOfSubject[$0] }.first ?? causes.count
             if index == causes.count { causes.append([]) }

@@ -151,7 +151,7 @@ extension Symptom {
                 "peer": condition.peer?.json,
                 "value": .finite(condition.value), "magnitude": .finite(condition.magnitude),
                 "start": condition.since.map(JSONValue.milliseconds),
-                "subjects": .array(condition.subjects.map(JSONValue.string)),
+                "subjects": .array(condition.subjects.map { .string($0.text) }),
                 "flooded": condition.floodedAgents.isEmpty
                     ? nil : .array(condition.floodedAgents.map { .string($0.description) }),
                 "secondary": condition.isSecondary ? .bool(true) : nil,
@@ -185,7 +185,9 @@ extension Symptom {
         condition.value = stored.number("value")
         condition.magnitude = stored.number("magnitude")
         condition.since = stored.time("start")
-        for case .string(let subject) in stored.elements("subjects") { condition.subjects.append(subject) }
+        for case .string(let subject) in stored.elements("subjects") {
+            condition.subjects.append(AlertSubject(stored: subject))
+        }
         for case .string(let text) in stored.elements("flooded") {
             if let agent = IPAddress(text) { condition.floodedAgents.append(agent) }
         }

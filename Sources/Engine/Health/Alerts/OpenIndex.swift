@@ -4,7 +4,7 @@ internal import Definitions
 
 struct OpenIndex {
     private(set) var owned: Set<Symptom.Key> = []
-    private(set) var incidentsOfSubject: [String: [Int]] = [:]
+    private(set) var incidentsOfSubject: [AlertSubject: [Int]] = [:]
     private(set) var incidentCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:],
         conditionCounts: [AlertRule.Key: [UrgencyClass: Int]] = [:]
     private(set) var incidentsOfRule: [AlertRule.Key: [Int]] = [:]

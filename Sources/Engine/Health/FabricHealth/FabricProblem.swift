@@ -1,6 +1,7 @@
 // The finding of a check that fails: what is wrong, where, when, and the evidence.
 
 package import AgentRecords
+package import Alerts
 internal import Bytes
 package import JSON
 
@@ -112,7 +113,7 @@ package struct FabricProblem: Hashable, Sendable {
     package internal(set) var summary: String
     package let evidence: [Evidence]
     /// What it is about. Problems that have a subject in common have one cause.
-    package internal(set) var subjects: [String] = []
+    package internal(set) var subjects: [AlertSubject] = []
     /// Whether another problem explains it. `subjects` are then that problem's. It is also set while a cause may yet
     /// show.
     package var isSymptom = false
@@ -125,7 +126,7 @@ package struct FabricProblem: Hashable, Sendable {
     /// Whether only packet samples show it, because it was shorter than a polling interval.
     package internal(set) var isBurst = false
     /// For a job: the subjects of its first suspect.
-    package var suspectedSubjects: [String] = []
+    package var suspectedSubjects: [AlertSubject] = []
     /// For the fault of a port.
     var episode: FaultEpisode?
     package internal(set) var origin: Origin?
@@ -215,25 +216,28 @@ package struct FabricProblem: Hashable, Sendable {
 
 /// The subjects of problems.
 enum Subject {
-    static func device(_ agent: IPAddress) -> String { "switch \(agent)" }
-    static func sampling(_ agent: IPAddress) -> String { "sampling \(agent)" }
-    static func counters(_ agent: IPAddress) -> String { "counters \(agent)" }
-    static func pauses(_ agent: IPAddress) -> String { "pauses \(agent)" }
-    static func congestion(ofHost mac: MACAddress) -> String { "congestion \(mac)" }
-    static func cabling(_ link: String) -> String { "cabling \(link)" }
-    static func status(_ port: FabricProblem.Location) -> String { text("status", port) }
-    static func signal(_ port: FabricProblem.Location) -> String { text("signal", port) }
-    static func congestion(_ port: FabricProblem.Location) -> String { text("congestion", port) }
+    static func device(_ agent: IPAddress) -> AlertSubject { AlertSubject("switch \(agent)") }
+    static func sampling(_ agent: IPAddress) -> AlertSubject { AlertSubject("sampling \(agent)") }
+    static func counters(_ agent: IPAddress) -> AlertSubject { AlertSubject("counters \(agent)") }
+    static func pauses(_ agent: IPAddress) -> AlertSubject { AlertSubject("pauses \(agent)") }
+    static func congestion(ofHost mac: MACAddress) -> AlertSubject { AlertSubject("congestion \(mac)") }
+    static func cabling(_ link: String) -> AlertSubject { AlertSubject("cabling \(link)") }
+    static func status(_ port: FabricProblem.Location) -> AlertSubject { aspect("status", of: port) }
+    static func signal(_ port: FabricProblem.Location) -> AlertSubject { aspect("signal", of: port) }
+    static func congestion(_ port: FabricProblem.Location) -> AlertSubject { aspect("congestion", of: port) }
 
-    /// nil unless the subject is an aspect of a port.
-    static func port(_ subject: String) -> SwitchPort? {
-        let words: [String] = subject.split(separator: " ").map(String.init)
-        guard words.count == 3, let agent = IPAddress(words[1]), let ifIndex = UInt32(words[2]) else { return nil }
-        return SwitchPort(agent, ifIndex)
+    static func subAgents(_ kind: FabricProblem.Kind, of agent: IPAddress) -> AlertSubject {
+        AlertSubject("\(kind.rawValue) \(agent)")
     }
 
-    private static func text(_ aspect: String, _ port: FabricProblem.Location) -> String {
-        "\(aspect) \(port.agent?.description ?? port.node) \(port.ifIndex ?? 0)"
+    static func forwarding(_ port: SwitchPort, isFlood: Bool) -> AlertSubject {
+        AlertSubject(isFlood ? "flooding" : "routing", agent: port.agent, ifIndex: port.ifIndex)
+    }
+
+    private static func aspect(_ name: String, of port: FabricProblem.Location) -> AlertSubject {
+        let ifIndex: UInt32 = port.ifIndex ?? 0
+        guard let agent = port.agent else { return AlertSubject(name, node: port.node, ifIndex: ifIndex) }
+        return AlertSubject(name, agent: agent, ifIndex: ifIndex)
     }
 }
 

@@ -2,6 +2,7 @@
 // all select their findings here.
 
 package import AgentRecords
+package import Alerts
 package import Bytes
 internal import NetworkModel
 
@@ -79,10 +80,10 @@ extension FabricProblem {
 
     /// Takes the ports of a loop, or the switches of a storm, from what its incident has stored.
     package mutating func restoreInvolved(
-        from subjects: [String], floodedAgents: [IPAddress] = [], in survey: FabricSurvey
+        from subjects: [AlertSubject], floodedAgents: [IPAddress] = [], in survey: FabricSurvey
     ) {
         guard kind.isOfForwarding else { return }
-        involved = subjects.compactMap(Subject.port).map {
+        involved = subjects.compactMap(\.port).map {
             survey.inventory.location(agent: $0.agent, ifIndex: isFlood ? nil : $0.ifIndex)
         }
         involved += floodedAgents.map { survey.inventory.location(agent: $0, ifIndex: nil) }

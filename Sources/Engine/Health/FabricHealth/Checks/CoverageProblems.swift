@@ -35,7 +35,7 @@ struct CoverageProblems: Sendable {
                 kind, severity, at: location, variant: "\(subAgent)", start: status.since, text,
                 evidence: ["subAgent": Double(subAgent)])
             // The sub-agents of a switch that fail in the same way have one cause.
-            problem.subjects = ["\(kind.rawValue) \(agent)"]
+            problem.subjects = [Subject.subAgents(kind, of: agent)]
             return .failing(problem)
         }
         return switch (status.state, kind) {

@@ -2,12 +2,13 @@
 
 internal import AgentCoverage
 internal import AgentRecords
+internal import Alerts
 internal import Bytes
 
 struct LinkProblems {
     /// A cable that has failed or has only just recovered.
     private struct Failure {
-        let subjects: [String]
+        let subjects: [AlertSubject]
         /// When the congestion that it causes may have begun.
         let effects: ClosedRange<Int64>?
         /// When it was first polled up again; nil while it is down or flapping.
@@ -66,7 +67,7 @@ struct LinkProblems {
     }
 
     /// The status of a cable and its signal are one object.
-    private func subjects(_ ports: [Endpoint]) -> [String] {
+    private func subjects(_ ports: [Endpoint]) -> [AlertSubject] {
         ports.map(report.survey.inventory.location).flatMap { [Subject.status($0), Subject.signal($0)] }
     }
 

@@ -1,6 +1,7 @@
 // Loops, storms and black holes, in which every link stays up: their problems, their effects and their recovery.
 
 internal import AgentRecords
+internal import Alerts
 internal import Bytes
 
 package struct ForwardingFaults: Sendable {
@@ -99,12 +100,12 @@ package struct ForwardingFaults: Sendable {
         return problem
     }
 
-    private static func subjects(of fault: ForwardingFault, in report: FabricReport) -> [String] {
+    private static func subjects(of fault: ForwardingFault, in report: FabricReport) -> [AlertSubject] {
         let site: NetworkLocation = report.location(of: fault.site.port)
         guard fault.kind == .blackHole else {
             // The same for a storm and for the loop that it turns out to be, and on a new leader.
             let ports: [SwitchPort] = [fault.site.port] + fault.ports.subtracting([fault.site.port]).ordered()
-            return ports.prefix(portsMax).map { "\(fault.isFlood ? "flooding" : "routing") \($0.agent) \($0.ifIndex)" }
+            return ports.prefix(portsMax).map { Subject.forwarding($0, isFlood: fault.isFlood) }
         }
         let ends: [NetworkLocation] = [site] + [fault.peer.map(report.location(of:))].compactMap(\.self)
         return ends.map(Subject.signal) + [Subject.congestion(site)]
