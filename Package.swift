@@ -228,7 +228,8 @@ let package = Package(
             "Engine/GPU/RDMAScans", ["Bytes", "FlowLanguage", "History", "Packets", "QueryScope", "SFlow", "Wire"],
             pure + busy + quicklyOptimized),
         module(
-            "Engine/Billing", ["AgentCoverage", "AgentRecords", "Bytes", "History", "Labels", "QueryScope", "ResponseCodes", "Vectors", "Wire"],
+            "Engine/Billing",
+            ["AgentCoverage", "AgentRecords", "Bytes", "History", "Labels", "QueryScope", "ResponseCodes", "Vectors", "Wire"],
             pure + busy + quicklyOptimized),
         module(
             "Engine/History/HistoryMessages", ["Billing", "CountingScans", "History", "HostScans", "RDMAScans", "SamplingScans", "Wire"],
@@ -241,7 +242,8 @@ let package = Package(
             ],
             pure),
         module(
-            "Engine/GPU/GPUJobs", ["AgentRecords", "Bytes", "FabricHealth", "History", "HostLocation", "JSON", "RDMAScans", "ResponseCodes", "Workloads"],
+            "Engine/GPU/GPUJobs",
+            ["AgentRecords", "Bytes", "FabricHealth", "History", "HostLocation", "JSON", "RDMAScans", "ResponseCodes", "Workloads"],
             pure),
 
         module("Cluster/Membership", ["Bytes", "Wire"], pure + requests, exclude: ["README.md"]),
@@ -299,11 +301,10 @@ let package = Package(
         module(
             "Services/Monitors",
             [
-                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Clocks", "CountingAnalysis",
-                "CountingScans", "Definitions", "EventLogs", "FabricHealth", "Facts", "FlowLanguage", "History", "HostLocation",
-                "HostScans", "JSON", "Labels", "NetworkModel", "NetworkTopology", "PacketCounting", "Packets", "Queries",
-                "QueryDistribution", "QueryScope", "RecordStorage", "ResponseCodes", "SamplingScans", "SFlow", "ShardEngine", "Supervision", "Wire",
-                "Workloads", logging,
+                "ActiveDefinitions", "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Clocks", "CountingAnalysis", "CountingScans",
+                "Definitions", "EventLogs", "FabricHealth", "Facts", "FlowLanguage", "History", "HostLocation", "HostScans", "JSON",
+                "Labels", "NetworkModel", "NetworkTopology", "PacketCounting", "Packets", "Queries", "QueryDistribution", "QueryScope",
+                "RecordStorage", "ResponseCodes", "SamplingScans", "SFlow", "ShardEngine", "Supervision", "Wire", "Workloads", logging,
             ], common + requests),
         module(
             "Services/GPUMonitoring",
@@ -412,8 +413,8 @@ let package = Package(
             "API/RestAPI",
             [
                 "AgentRecords", "APISupport", "Bytes", "Definitions", "FlowLanguage", "History", "HTTPRouter", "JSON", "MetricCatalogue",
-                "NetworkModel", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine", "TrafficQueries", "Transport",
-                nioCore,
+                "NetworkModel", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine", "TrafficQueries",
+                "Transport", nioCore,
             ], common + requests),
         module(
             "API/ControlAPI",
@@ -438,7 +439,8 @@ let package = Package(
             [
                 "AgentCoverage", "AgentRecords", "APISupport", "Billing", "Bytes", "Capture", "Definitions", "FabricHealth", "Facts",
                 "FlowLanguage", "History", "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel",
-                "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine", "Timestamps", "TrafficQueries", "Transport", nioCore,
+                "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine", "Timestamps", "TrafficQueries",
+                "Transport", nioCore,
             ], common + requests),
         module(
             "API/Prometheus",
@@ -530,8 +532,8 @@ let package = Package(
                 "AgentCoverage", "AgentRecords", "Billing", "Bytes", "Capture", "CountingAnalysis", "CountingScans", "CZlib", "DataFiles",
                 "DatagramBuilding", "Datagrams", "Definitions", "Facts", "FlowLanguage", "History", "HistoryStorage", "HostLocation",
                 "HostScans", "Labels", "NetworkModel", "NetworkTopology", "ObjectStorage", "PacketBuilding", "PacketCounting", "Packets",
-                "Queries", "QueryScope", "RDMAScans", "SamplingScans", "SeededRandom", "SFlow", "ShardEngine", "Vectors", "Wire",
-                "Workloads", logging,
+                "Queries", "QueryScope", "RDMAScans", "ResponseCodes", "SamplingScans", "SeededRandom", "SFlow", "ShardEngine", "Vectors",
+                "Wire", "Workloads", logging,
             ]),
         tests("Engine/MigrationsTests", ["JSON", "Migrations"]),
         tests(
@@ -623,8 +625,9 @@ let package = Package(
             [
                 "ActiveDefinitions", "AgentRecords", "AlertAPI", "APISupport", "Bytes", "Capture", "Clocks", "ControlAPI",
                 "DatagramBuilding", "Definitions", "EventLogs", "FairWaiting", "FlowLanguage", "HTTPRouter", "Ingest", "JSON",
-                "MetricCatalogue", "Monitors", "Prometheus", "QueryDistribution", "QueryScope", "ResponseCodes", "RestAPI", "SeededRandom", "ServerAPI",
-                "SFlow", "ShardEngine", "SimulatedTime", "TrafficQueries", "Transport", "WebUI", "Worker", nioCore, logging, memoryLog,
+                "MetricCatalogue", "Monitors", "Prometheus", "QueryDistribution", "QueryScope", "ResponseCodes", "RestAPI", "SeededRandom",
+                "ServerAPI", "SFlow", "ShardEngine", "SimulatedTime", "TrafficQueries", "Transport", "WebUI", "Worker", nioCore, logging,
+                memoryLog,
             ]),
 
         tests("weir/DiagnosisTests", ["Diagnosis", "JSON"]),

@@ -21,7 +21,20 @@ TIERS = ["Support", "Protocols", "Engine", "Cluster", "Services", "API", "weir"]
 FEATURES = {"Engine": {"Counting", "DDoS", "GPU", "Health", "History", "Hosts", "Network"}}
 # Modules without side effects: their input is bytes and times, their output is state and answers. They import only each other.
 PURE_TIER = "Engine"
-PURE_ELSEWHERE = {"BGP", "Bytes", "Diagnosis", "ExactStatistics", "JSON", "Membership", "Packets", "SFlow", "Timestamps", "Vectors", "Wire"}
+PURE_ELSEWHERE = {
+    "BGP",
+    "Bytes",
+    "Diagnosis",
+    "ExactStatistics",
+    "JSON",
+    "Membership",
+    "Packets",
+    "ResponseCodes",
+    "SFlow",
+    "Timestamps",
+    "Vectors",
+    "Wire",
+}
 PURE_IMPORTS = {"CInvariants", "CPrefetch", "CVectors", "CZstd", "Synchronization"}
 PURE_SCOPED_IMPORTS = {"Glibc.exp", "Glibc.log", "Glibc.pow", "Glibc.sqrt"}
 # Types of the standard library that have files with extensions here.

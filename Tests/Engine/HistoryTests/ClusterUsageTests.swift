@@ -5,6 +5,7 @@ import Bytes
 import DatagramBuilding
 import Labels
 import QueryScope
+import ResponseCodes
 import SeededRandom
 import Testing
 import Wire
@@ -94,7 +95,8 @@ extension PolledCluster {
         }
         guard hasRemovedPort else { return false }
         if reference == nil, expected.contains(where: { $0.figures == row.figures }) { return true }
-        return !row.total.coverageWarnings.isEmpty && row.total.coverageWarnings != reference?.total.coverageWarnings
+        let warnings = row.total.coverageWarnings.map(\.text)
+        return !warnings.isEmpty && warnings != reference?.total.coverageWarnings.map(\.text)
     }
 
     /// All the time, and a few minutes after the start of each later hour.
