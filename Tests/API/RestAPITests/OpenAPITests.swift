@@ -71,7 +71,7 @@ import Testing
             let text = try await api.ask(.call, "/api-docs").text
             let document = try await document(api)
             let references = Set(text.matches(of: /"\$ref": ?"#\/([^"]*)"/).map { String($0.output.1) })
-            #expect(references.count == 2)
+            #expect(references.count == 4)
             for reference in references {
                 var place: Any? = document
                 for step in reference.split(separator: "/") { place = (place as? [String: Any])?[String(step)] }

@@ -5,6 +5,7 @@ import pathlib
 import re
 
 from weirtest import *
+from weirtest.clusters import clustered
 
 MANUAL = pathlib.Path(__file__).parents[3] / "deploy/docs/response-codes.md"
 
@@ -62,3 +63,13 @@ def test_warnings():
         codes = [warning["code"] for warning in comparison["warningCodes"]]
         equal("so has each text in a body", len(codes), len(comparison["warnings"]))
         check("such as that of an empty history", "nothing_recorded" in codes, codes)
+
+
+def test_a_follower_forwards_the_codes():
+    with clustered(workers=1, coordinators=2, options=["--shards", 8]) as cluster:
+        for coordinator in cluster.coordinators:
+            wait_until("the leader responds", lambda one=coordinator: one.ask("/incidents/json").status == 200)
+            codes = warning_codes(coordinator.get("/incidents/json?x=1"))
+            equal("the warning has one code", codes.count({"code": "unknown_parameter", "parameter": "x"}), 1)
+            errors = coordinator.ask("/incidents/json?severity=x").headers.get_all("Weir-Error")
+            equal("and so has the error", errors, ['{"code":"invalid_parameter","parameter":"severity"}'])
