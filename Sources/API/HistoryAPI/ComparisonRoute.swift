@@ -1,6 +1,6 @@
 // The route that explains a spike or a dip: what has grown and shrunk most against the time before.
 
-package import APISupport
+internal import APISupport
 internal import FabricHealth
 internal import History
 package import HTTPRouter

@@ -1,6 +1,6 @@
 // Routes that export the retained samples as rows.
 
-package import APISupport
+internal import APISupport
 internal import FlowLanguage
 internal import History
 package import HTTPRouter

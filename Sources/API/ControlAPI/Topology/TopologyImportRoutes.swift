@@ -10,6 +10,7 @@ internal import MetricCatalogue
 internal import NetworkTopology
 internal import NIOCore
 internal import QueryDistribution
+internal import QueryScope
 internal import ResponseCodes
 internal import TopologyImport
 package import TrafficQueries
