@@ -126,7 +126,9 @@ package struct EventRoutes: Sendable {
                 return (names.isEmpty || names.contains(name)) && (metric == nil || metric?.metric == own)
             }
             if let name = unknown?.min(), query.agents.mayInclude(Place.fabric.agent) {
-                request.warnings.add(.unknownThresholdState, "thresholds with aggMode, such as \(name), have partial data or none, so their state is unknown", ["threshold": name])
+                request.warnings.add(
+                    .unknownThresholdState,
+                    "thresholds with aggMode, such as \(name), have partial data or none, so their state is unknown", ["threshold": name])
             }
             let inShards = try await traffic.queries(for: request).gather(query, at: traffic.now)
             let found = query.sorted(inShards + (await fabricThresholds?.triggered(query) ?? [])).filter { one in

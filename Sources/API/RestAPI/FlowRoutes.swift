@@ -99,7 +99,9 @@ struct FlowRoutes: Sendable {
             let instant = traffic.now
             let answer = try await readingHistory { try await reader.activeFlows(query, at: instant) }
             if answer?.isTruncated == true, query.maxFlows == ActiveFlowsQuery.maxFlowsMax {
-                request.warnings.add(.listTruncated, "only the \(query.maxFlows) largest flows are listed; select fewer agents, or add a filter", ["limit": query.maxFlows])
+                request.warnings.add(
+                    .listTruncated, "only the \(query.maxFlows) largest flows are listed; select fewer agents, or add a filter",
+                    ["limit": query.maxFlows])
             }
             let errors = try request.isSet("error") ? try await errors(of: answer?.flows ?? [], query, at: instant, reader) : nil
             let response = HTTPResponse.json(indent: indent) { json in

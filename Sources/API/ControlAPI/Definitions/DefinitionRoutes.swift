@@ -281,7 +281,9 @@ private struct DefinitionResource: Sendable {
         warnings += configuration.warnings(about: definition, in: await service.current)
         let seen = warnings.contains { $0.missing != nil } ? await configuration.seen(kind == .threshold, request.completeness) : []
         if let refusal = warnings.refusal(knowing: seen) { throw HTTPProblem(refusing: refusal) }
-        for warning in warnings where !(warning.missing.map(seen.contains) ?? false) { request.warnings.add(ResponseWarning(suspecting: warning.error)) }
+        for warning in warnings where !(warning.missing.map(seen.contains) ?? false) {
+            request.warnings.add(ResponseWarning(suspecting: warning.error))
+        }
         for warning in configuration.labels?.latest?.table.warnings(about: definition) ?? [] { request.warnings.add(warning) }
         if kind.needsBGP, configuration.speaker == nil {
             request.warnings.add(.bgpDisabled, "BGP is disabled: start the server with --bgp-start")

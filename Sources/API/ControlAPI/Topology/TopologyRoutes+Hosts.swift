@@ -66,7 +66,9 @@ extension TopologyRoutes {
 
     private func lowestMAC(of request: RouteRequest) throws -> MACAddress? {
         guard let text = request.text("minMac") else { return nil }
-        guard case .mac(let mac)? = try? HostAddress(text) else { throw HTTPProblem.invalidParameter("minMac", "minMac=\(text): expected a MAC address") }
+        guard case .mac(let mac)? = try? HostAddress(text) else {
+            throw HTTPProblem.invalidParameter("minMac", "minMac=\(text): expected a MAC address")
+        }
         return mac
     }
 
