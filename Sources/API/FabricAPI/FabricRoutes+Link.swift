@@ -45,7 +45,7 @@ extension FabricRoutes {
             } else if let name = request.text("name") {
                 found = survey.details(ofLink: name)
             } else {
-                throw HTTPProblem.badRequest("missing parameter: add name=…, or agent=… and ifindex=…")
+                throw HTTPProblem.missingParameter("name", "missing parameter: add name=…, or agent=… and ifindex=…")
             }
             guard let found else { throw HTTPProblem.notFound("link or port not found; see /fabric/links/json") }
             await monitor.watch(found.ends.compactMap(\.location.agent))

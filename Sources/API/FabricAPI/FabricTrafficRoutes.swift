@@ -157,7 +157,8 @@ package struct FabricTrafficRoutes: Sendable {
             problems: [400: "invalid parameter"]
         ) { request in
             guard let filter = try await trafficFilter(of: request) else {
-                throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
+                throw HTTPProblem.missingParameter(
+                    "source", "missing parameter: add source=…, destination=… or filter=…")
             }
             var traffic = RecordedTraffic(
                 trafficService.reader(for: request), try request.interval(now: trafficService.now, default: 30))

@@ -228,7 +228,8 @@ package struct HostRoutes: Sendable {
             let destination = try await pathEnd("destination", request)
             let filter = request.text("filter").map(SampleFilter.init(written:))
             guard filter != nil || !(source.addresses + destination.addresses).isEmpty else {
-                throw HTTPProblem.badRequest("missing parameter: add source=…, destination=… or filter=…")
+                throw HTTPProblem.missingParameter(
+                    "source", "missing parameter: add source=…, destination=… or filter=…")
             }
             if filter != nil { _ = try await flowResolver.definition(of: request) }
             let report = await monitor.current(reportingTo: request.completeness)
