@@ -101,6 +101,8 @@ class Operations:
         rows = self.cluster.front.json(path)["rows"]
         for row in rows if self.has_renumbered else []:
             row["warnings"] = [one for one in row["warnings"] if "approximate" not in one]
+            if codes := [one for one in row.pop("warningCodes", []) if one["code"] != "approximate_hour"]:
+                row["warningCodes"] = codes
         return rows
 
     def expect_bills_of_one_server(self):
