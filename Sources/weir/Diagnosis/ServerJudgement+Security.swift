@@ -5,12 +5,12 @@ internal import ResponseCodes
 
 /// An element of `/warnings/json?codes=true`.
 struct ServerWarning: Sendable {
-    /// nil if the server is of an earlier release, which sends only texts, or of a later one.
+    /// nil for a code that this program does not know.
     let code: WarningCode?
     let text: String
 
     init?(_ json: JSONValue) {
-        guard let text = json["text"]?.text ?? json.text else { return nil }
+        guard let text = json["text"]?.text else { return nil }
         self.text = harmless(text, lengthMax: 400)
         code = json["code"]?.text.flatMap(WarningCode.init(rawValue:))
     }
