@@ -67,10 +67,19 @@ class Load:
         check(
             f"{what}: each of {expected} events came once",
             len(self.poller.events) == expected and not odd,
-            lambda: f"{len(self.poller.events)} came; {self.traffic.events_per_agent} expected of each, not so: {odd}",
+            lambda: f"{len(self.poller.events)} came in {self.traffic.rounds} rounds; {self.describe_events(odd)}",
         )
         numbers = [event["eventID"] for event in self.poller.events]
         equal(f"{what}: they are numbered without a gap", numbers, list(range(len(numbers))))
+
+    def describe_events(self, agents):
+        """The seconds after the first event at which these agents had theirs."""
+        first = min((event["timestamp"] for event in self.poller.events), default=0)
+        seconds = {agent: [] for agent in agents}
+        for event in self.poller.events:
+            if event["agent"] in seconds:
+                seconds[event["agent"]].append((event["timestamp"] - first) / 1000)
+        return f"seconds of the events of agents with another number: {seconds}"
 
 
 def ports(server):
@@ -111,6 +120,16 @@ def put_and_query(what, server, cluster):
     definition = json.dumps({"keys": "ipsource", "value": "bytes"})
     answer = server.ask(f"/flow/{name}/json", "PUT", body=definition, timeout=30)
     equal(f"{what}: a definition is taken", (answer.status, answer.text), (204, ""))
-    status = server.status()
-    versions = [member["definitionsVersion"] for member in status["members"] if member["role"] == "worker"]
+
+    def workers(status):
+        return [member for member in status["members"] if member["role"] == "worker"]
+
+    def status_with_heartbeats():
+        # If a new leader term has just begun, a worker's version is unknown until its first heartbeat.
+        status = server.status()
+        reporting = [worker for worker in workers(status) if worker["epoch"] > 0]
+        return status if len(reporting) == len(cluster.workers) else None
+
+    status = wait_until(f"{what}: all workers have sent a heartbeat", status_with_heartbeats, 20)
+    versions = [worker["definitionsVersion"] for worker in workers(status)]
     equal(f"{what}: and then in force at all workers", versions, [status["definitionsVersion"]] * len(cluster.workers))
