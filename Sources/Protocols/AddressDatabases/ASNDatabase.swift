@@ -18,7 +18,8 @@ package struct AutonomousSystem: Hashable, Sendable {
 /// Autonomous systems by address: the property `geo.asn`, behind the key function `asn:`.
 ///
 /// Reads MaxMind's layout, which other makers use too (`autonomous_system_number`, `autonomous_system_organization`), and that of
-/// IPinfo (`asn` such as "AS64500", `as_name` or `name`, `as_domain` or `domain`).
+/// IPinfo (`asn` such as "AS64500", `as_name` or `name`, `as_domain` or `domain`). The ISP files of DB-IP and the
+/// Enterprise files of MaxMind have the first layout under `traits`.
 package struct ASNDatabase: AddressLookup {
     private var file: ReloadableFile<MaxMindFile>
 
@@ -50,11 +51,13 @@ package struct ASNDatabase: AddressLookup {
 
     private static func organisation(_ contents: MaxMindFile, _ record: MaxMindFile.Record) -> String? {
         let names: [StaticString] = ["autonomous_system_organization", "as_name", "name", "as_domain", "domain"]
-        return names.lazy.compactMap { contents.text([$0], of: record) }.first { !$0.isEmpty }
+        let paths: [[StaticString]] = names.map { [$0] } + [["traits", "autonomous_system_organization"], ["traits", "isp"]]
+        return paths.lazy.compactMap { contents.text($0, of: record) }.first { !$0.isEmpty }
     }
 
     private static func number(_ contents: MaxMindFile, _ record: MaxMindFile.Record) -> UInt32? {
         if let number = contents.number(["autonomous_system_number"], of: record) { return number }
+        if let number = contents.number(["traits", "autonomous_system_number"], of: record) { return number }
         if let number = contents.number(["asn"], of: record) { return number }
         guard let text = contents.text(["asn"], of: record) else { return nil }
         return UInt32(text.uppercased().hasPrefix("AS") ? text.dropFirst(2) : text[...])

@@ -11,10 +11,16 @@ enum MaxMindGuard {
     static let metadataBytesMax = 128 * 1024
     /// Zeroes between search tree and data.
     static let separatorBytes = 16
+    /// Databases are offered for download in this format (RFC 1952).
+    private static let gzipMagic: UInt16 = 0x1F8B
 
     /// Refuses files that could harm the library; the error's text completes "the file …".
     static func check(_ file: RawSpan) throws(Refusal) {
-        guard let start = metadataStart(in: file) else { throw Refusal("is not a MaxMind database") }
+        guard let start = metadataStart(in: file) else {
+            let isPacked: Bool = (try? file.uint16(at: 0)) == gzipMagic
+            throw Refusal(
+                isPacked ? "is compressed: unpack it with gunzip, or with tar -xzf if it is a .tar.gz" : "is not a MaxMind database")
+        }
         let metadata = file.extracting(droppingFirst: start)
         do {
             var walk = MaxMindWalk()

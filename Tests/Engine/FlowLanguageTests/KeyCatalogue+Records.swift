@@ -98,6 +98,17 @@ extension KeyCatalogue {
                 ("bgpcommunities", nil), ("bgplocalpref", "100"),
             ]),
         KeyCase(
+            name: "extended_gateway, own AS begins the path",
+            sample: Sample((Tag(0, 1003), [0, 64496, 0, 0, 1, 2, 2, 64496, 64510, 0, 100].flatMap(be32))),
+            expected: [("bgpsourceas", nil), ("bgpdestinationpeeras", "64496"), ("bgpdestinationas", "64510")]),
+        KeyCase(
+            name: "extended_gateway, unknown AS",
+            sample: Sample((Tag(0, 1003), [0, -1, -1, -1, 1, 2, 1, -1, 0, 100].flatMap(be32))),
+            expected: [
+                ("bgpas", nil), ("bgpsourceas", nil), ("bgpsourcepeeras", nil), ("bgpdestinationaspath", nil),
+                ("bgpdestinationas", nil), ("bgpdestinationpeeras", nil), ("bgplocalpref", "100"),
+            ]),
+        KeyCase(
             name: "extended_user", sample: Sample((Tag(0, 1004), be32(106) + xdr("alice") + be32(3) + xdr("bob\u{7}"))),
             expected: [("usersource", "alice"), ("userdestination", "bob\u{FFFD}")]),
         KeyCase(

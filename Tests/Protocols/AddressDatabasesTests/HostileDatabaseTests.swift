@@ -40,6 +40,19 @@ import Testing
         #expect(database.version.buildEpochSeconds == 1_700_000_000)
     }
 
+    @Test func aPackedFileIsNamedAsSuch() {
+        #expect(refusal([0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 3])?.detail.contains("unpack it with gunzip") == true)
+    }
+
+    @Test func anISPFileHasTheASUnderTraits() throws {
+        let traits: [UInt8] = HandMadeDatabase.map([
+            ("autonomous_system_number", HandMadeDatabase.unsigned32(64500)), ("isp", HandMadeDatabase.text("Example")),
+        ])
+        let file = HandMadeDatabase(type: "DBIP-ISP", data: HandMadeDatabase.map([("traits", traits)]))
+        let database = try ASNDatabase(path: folder.write(file.bytes, to: "a"))
+        #expect(database.answer(for: IPAddress(v4: 1)) == AutonomousSystem(number: 64500, organisation: "Example"))
+    }
+
     @Test(arguments: Fixture.allCases)
     func cutAtEveryByte(fixture: Fixture) {
         let whole = fixture.bytes

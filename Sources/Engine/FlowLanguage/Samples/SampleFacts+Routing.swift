@@ -27,7 +27,7 @@ extension SampleFacts {
         _ = try body.addressField(&offset)
         let own = try body.uint32(at: offset), start = text.count
         defer { text.truncate(to: start) }
-        return try text.appendPath(of: body, at: offset + 12).last == nil && own != 0 ? .number(own) : .null
+        return try text.appendPath(of: body, at: offset + 12).last == nil && own != 0 ? .system(own) : .null
     }
 
     private func readRouting(
@@ -91,20 +91,24 @@ extension SampleFacts {
         let own = try body.uint32(at: offset)
         switch attribute {
         case .bgpNextHop: return .address(nextHop)
-        case .bgpAS: return .number(own)
+        case .bgpAS: return .system(own)
         case .bgpSourceAS:
-            // 0 means that the source is in the router's own autonomous system.
             let source = try body.uint32(at: offset + 4)
-            return .number(source == 0 ? own : source)
-        case .bgpSourcePeerAS: return .number(try body.uint32(at: offset + 8))
+            guard source == 0 else { return .system(source) }
+            // 0 means that the source is in the router's own autonomous system. But some routers report that of the
+            // next hop as their own.
+            return (try? body.firstPathMember(at: offset + 12)) == own ? .null : .system(own)
+        case .bgpSourcePeerAS: return .system(try body.uint32(at: offset + 8))
         default: break
         }
         let start = text.count
         let path = try text.appendPath(of: body, at: offset + 12)
         switch attribute {
-        case .bgpPath: return path.last == nil ? .null : .text(from: start, in: text)
-        case .bgpDestinationAS: return .number(path.last)
-        case .bgpDestinationPeerAS: return .number(path.first)
+        case .bgpPath:
+            let isUnknown: Bool = Value.system(path.first).isNull && Value.system(path.last).isNull
+            return isUnknown ? .null : .text(from: start, in: text)
+        case .bgpDestinationAS: return .system(path.last)
+        case .bgpDestinationPeerAS: return .system(path.first)
         default: break
         }
         text.truncate(to: start)
@@ -133,6 +137,9 @@ extension RoutingAttribute {
 }
 
 extension Value {
+    /// An AS number of a gateway record. The largest one is reserved (RFC 7300), and agents send it for "unknown".
+    fileprivate static func system(_ number: UInt32?) -> Value { number == UInt32.max ? .null : .number(number) }
+
     /// The network part of an address; null if the length exceeds the address's size.
     static func prefix(of address: IPAddress, length: UInt32) -> Value {
         guard length <= (address.isIPv6 ? 128 : 32) else { return .null }
@@ -148,6 +155,17 @@ extension Value {
 }
 
 extension RawSpan {
+    /// The first number other than 0 in the first segment of an AS path.
+    fileprivate func firstPathMember(at offset: Int) throws(OutOfBounds) -> UInt32? {
+        guard try uint32(at: offset) > 0 else { return nil }
+        let memberCount = Int(try uint32(at: offset + 8))
+        for index in 0..<Swift.min(memberCount, Limits.pathMembers) {
+            let system = try uint32(at: offset + 12 + 4 * index)
+            if system != 0 { return system }
+        }
+        return nil
+    }
+
     /// Reads an address field: a type word, and 0, 4 or 16 bytes.
     fileprivate func addressField(_ offset: inout Int) throws(OutOfBounds) -> IPAddress? {
         let start = offset
