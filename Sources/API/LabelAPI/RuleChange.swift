@@ -16,7 +16,7 @@ internal import ShardEngine
 /// It is created before the rules change.
 package struct RuleChange: Sendable {
     /// What a new rule does with the values that earlier rules and imports had in the past.
-    package enum PastValues: String, Sendable { case fill, replace }
+    private enum PastValues: String { case fill, replace }
 
     private let monitor: LabelMonitor
     private let request: RouteRequest
@@ -26,25 +26,29 @@ package struct RuleChange: Sendable {
 
     package static let parameters = [
         Route.Parameter(
-            "from", "Corrects the past: a change of label rules applies from this time on.", example: "-7d"),
+            "from", "Corrects the past: a change of label rules applies from this time on.", example: "-7d",
+            allowsEmpty: false),
         Route.Parameter(
             "past",
-            "With `fill`, a label rule leaves the values that other rules and imports had before its creation. "
-                + "The default is `replace`, and `fill` for a document without `from`.", example: "fill"),
+            "With `fill` (default), a label rule leaves the values that other rules and imports had before its creation. "
+                + "`replace` needs `from`, and is the default with it.", example: "fill"),
     ]
     private static let reviewTimeMax = Duration.seconds(5)
     private static let effectsMax = 1_000
     private static let incompleteness = ResponseWarning(
         .ruleEffectsIncomplete, "the label rules may have more effects on the past than are reported")
 
-    /// - Parameter usual: the default for a request without `from`.
-    package init(_ request: RouteRequest, _ monitor: LabelMonitor, default usual: PastValues) throws {
+    package init(_ request: RouteRequest, _ monitor: LabelMonitor) throws {
         self.monitor = monitor
         self.request = request
         let start = try Self.start(of: request, now: monitor.now.nanoseconds / 1_000_000 + 1)
-        let text = request.text("past") ?? (start == nil ? usual : .replace).rawValue
+        let text = request.text("past") ?? (start == nil ? PastValues.fill : .replace).rawValue
         guard let past = PastValues(rawValue: text) else {
             throw HTTPProblem.invalidParameter("past", "past=\(text): expected fill or replace")
+        }
+        guard past == .fill || start != nil else {
+            throw HTTPProblem.missingParameter(
+                "from", "past=replace changes closed bills, so it requires from=TIME; from=0 replaces all of the past")
         }
         dating = RuleDating(start: start, onlyFills: past == .fill)
         earlierFacts = monitor.currentFacts()
@@ -56,10 +60,10 @@ package struct RuleChange: Sendable {
         guard start <= now else {
             throw HTTPProblem.invalidParameter("from", "from: a change of a rule cannot begin in the future")
         }
-        // Such a mistake would relabel all of the past.
+        // A year or a date without hyphens would relabel all of the past.
         guard start == 0 || start > now / 1_000 else {
             throw HTTPProblem.invalidParameter(
-                "from", "from: expected epoch milliseconds, not seconds; 0 corrects all of the past")
+                "from", "from: this time is in 1970; 0 corrects all of the past")
         }
         return start * 1_000_000
     }
@@ -108,9 +112,7 @@ extension RuleReview.Repair {
         let query = "from=\((dating.start ?? 0) / 1_000_000)" + (dating.onlyFills && !isRuleDeleted ? "&past=fill" : "")
         let path = "/label/\(change.rule)/json?\(query)"
         let request = isRuleDeleted ? "DELETE \(path)" : "PUT \(path) with the same rule"
-        let replacement = "the new rule replaces labels of the past; to restore them"
-        let mistake = "the past retains the previous rule; if that was a mistake"
-        let problem = isRuleNew ? replacement : mistake
+        let problem = "the past retains the previous rule; if that was a mistake"
         let values = "\(change.previous ?? "none") instead of \(change.value ?? "none")"
         let text = "\(problem), send \(request). For example, \(change.label) of \(effect.example) is \(values)"
         return ResponseWarning(.ruleChangesPast, text, ["rule": change.rule, "label": change.label])

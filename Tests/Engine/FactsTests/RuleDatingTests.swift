@@ -9,7 +9,7 @@ import Testing
 @testable import Facts
 
 private let fill = RuleDating(onlyFills: true)
-private let replace = RuleDating(onlyFills: false)
+private let replace = RuleDating(start: 0, onlyFills: false)
 
 private func customerRule(_ port: String, _ customer: String) throws -> LabelRule {
     try rule("{ports:['\(port)'],labels:{customer:'\(customer)'}}")
@@ -74,13 +74,14 @@ extension Network {
             case 1:
                 if let old { network.request([name: network.rules[old], old: nil], fill) }
             case 2:
-                network.repair(as: network.request([name: new], replace))
+                var review = network.request([name: new], fill)
+                #expect(review.repairs().isEmpty)
             case 3:
                 network.request([name: new], random.chance(2) ? fill : replace)
-                network.repair(as: network.request([name: try network.randomRule(&random)], replace))
+                network.repair(as: network.request([name: try network.randomRule(&random)], fill))
             default:
-                network.request([name: new], replace)
-                network.repair(as: network.request([name: nil], replace))
+                network.request([name: new], random.chance(2) ? fill : replace)
+                network.repair(as: network.request([name: nil], fill))
                 #expect(network.customers(at: times) == closed)
             }
             let current = network.customers(at: times)
@@ -99,14 +100,14 @@ extension Network {
         }
         network.observe()
         let handedOver = network.customers(ofPort: 1)
-        var review = network.request(["acme": nil, "globex": network.rules["acme"]], replace)
+        network.request(["acme": nil, "globex": network.rules["acme"]], fill)
+        #expect(network.customers(ofPort: 1) == handedOver)
+        var review = network.request(["globex": network.rules["globex"]], replace)
         #expect(network.customers(ofPort: 1).values == ["globex"])
         #expect(
             review.effects().map(\.change) == [
                 .init(rule: "globex", label: "customer", previous: "acme", value: "globex")
             ])
-        network.repair(as: review)
-        #expect(network.customers(ofPort: 1) == handedOver)
     }
 
     @Test func rulesOfOneInstantFillInTheirOrder() throws {

@@ -17,6 +17,10 @@ extension Network {
         let created: Set<String> = rules[name] == nil ? [name] : []
         rules[name] = try customer.map { try rule("{ports:['swp\(port)'],labels:{customer:'\($0)'}}") }
         recorder.record(rules: PersistentDictionary(rules), at: now)
+        // Up to release 0.7, a new rule replaced the past back to the deletion of an earlier one with its name.
+        let history = RuleHistory(recorder.log[.network][.rule, name])
+        let replacesPast: Bool = !created.isEmpty && customer != nil && !onlyFills
+        let start: Int64? = start ?? (replacesPast ? history.creation?.reach : nil)
         recorder.date(rules: [name], created: created, by: RuleDating(start: start, onlyFills: onlyFills), at: now)
         observe()
     }

@@ -147,7 +147,11 @@ def test_times_of_rules():
             (port["switch"], port["periods"]),
             ("edge1", [{"from": MIDDLE, "to": 1700024400000}]),
         )
-        equal("invalid times", {put("x", f"?from={time}") for time in ("soon", "2100-01-01T00:00:00Z", 10**9)}, {400})
+        equal(
+            "invalid times",
+            {put("x", f"?from={time}") for time in ("soon", "2100-01-01T00:00:00Z", 20231115, "")},
+            {400},
+        )
         server.ask("/label/acme/json", "DELETE")
         equal("a deletion leaves it too", gigabytes(server), corrected)
         server.ask("/label/acme/json?from=0", "DELETE")
@@ -193,17 +197,21 @@ def test_warnings_name_the_repair():
             return re.findall(r"send (PUT|DELETE) (\S+?)\.? ", " ".join(response.headers.get_all("warning") or []))
 
         wrong, right = port_rule("swp1", "hooli"), port_rule("swp20", "hooli")
-        [repair] = request("PUT", "/label/hooli/json", wrong)
-        equal("a single rule replaces the past", gigabytes(server), {"hooli": 2851})
-        equal("a correction warns too", request("PUT", "/label/hooli/json", right), [repair])
-        equal("the repair does not", request(*repair, right), [])
+        equal("a new rule needs no repair", request("PUT", "/label/other/json", wrong), [])
+        equal("because it changes no bill", gigabytes(server), {"acme": 2851})
+        request("DELETE", "/label/other/json?from=0")
+        equal(
+            "nor does past alone", server.ask("/label/a/json?past=replace", "PUT", body=json.dumps(wrong)).status, 400
+        )
+        request("PUT", "/label/hooli/json?from=0", wrong)
+        equal("only from replaces the past", gigabytes(server), {"hooli": 2851})
+        [repair] = request("PUT", "/label/hooli/json", right)
+        equal("the repair does not warn", request(*repair, right), [])
         repaired = gigabytes(server)
         equal("and restores the bill", (sorted(repaired), repaired["acme"]), (["acme", "hooli"], 2851))
         [repair] = request("DELETE", "/label/hooli/json")
         request(*repair)
         equal("a deleted mistake", gigabytes(server), {"acme": 2851})
-        equal("the console's request", request("PUT", "/label/other/json?past=fill", wrong), [])
-        equal("changes no bill", gigabytes(server), {"acme": 2851})
         equal("an invalid mode", server.ask("/label/other/json?past=x", "PUT", body=json.dumps(wrong)).status, 400)
 
 

@@ -73,8 +73,8 @@ def test_rules_of_another_cluster(directory: pathlib.Path) -> None:
         wait_until("the facts are loaded", lambda: server.json(VERSIONS)["complete"], 30)
         send_udp(server.sflow, [Agent(0).counter_datagram(0)])
         wait_until("staging has a history", lambda: server.json("/agents/json"))
-        put(server, "staging", "test")
-        put(server, "customer", "demo")
+        put(server, "staging", "test", "?from=0")
+        put(server, "customer", "demo", "?from=0")
         server.terminate(60)
     # Like those of release 0.6, the volumes belong to no cluster, so the leader merges their facts.
     for volume in "own", "foreign":

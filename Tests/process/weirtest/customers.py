@@ -173,9 +173,9 @@ class Customers:
     def add_wrong_rule(self):
         """It is added as in the console, and corrected at once."""
         path = f"/label/wrong{next(self.numbers)}/json"
-        for query, ports in ("?past=fill", f"{LETTERS[0]}-*"), ("", "unused"):
+        for ports in f"{LETTERS[0]}-*", "unused":
             rule = {"switches": ["edge*"], "ports": [ports], "labels": {"customer": "wrong"}}
-            self.requests.append((path + query, "PUT", rule))
+            self.requests.append((path, "PUT", rule))
 
     OPERATIONS = (
         reassign_port,

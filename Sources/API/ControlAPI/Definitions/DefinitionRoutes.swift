@@ -102,7 +102,7 @@ private struct DefinitionResource: Sendable {
     private func ruleChange(of request: RouteRequest) async throws -> RuleChange? {
         guard let ruleMonitor else { return nil }
         await ruleMonitor.loadFacts()
-        return try RuleChange(request, ruleMonitor, default: .replace)
+        return try RuleChange(request, ruleMonitor)
     }
 
     // MARK: Routes

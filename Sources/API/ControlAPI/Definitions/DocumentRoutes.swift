@@ -91,7 +91,7 @@ struct DocumentRoutes: Sendable {
     }
 
     private func ruleChange(of request: RouteRequest) throws -> RuleChange? {
-        try configuration.labels.map { try RuleChange(request, $0, default: .fill) }
+        try configuration.labels.map { try RuleChange(request, $0) }
     }
 
     private func text(of request: RouteRequest) async throws -> DefinitionText {

@@ -65,7 +65,7 @@ export function showLabelRules() {
     }),
     create(name, body) {
       const words = Object.entries(body.labels).flat().filter((word) => !String(word).includes('$'));
-      return addDefinition('label', name, words.slice(0, 2).join('-') || 'rule', body, startQuery() || '?past=fill');
+      return addDefinition('label', name, words.slice(0, 2).join('-') || 'rule', body, startQuery());
     },
     replace: (name, body) => putDefinition('label', name, body, startQuery()),
   });

@@ -24,7 +24,7 @@ package struct RuleReview: Sendable {
     /// The change of a rule's times that restores the past.
     package struct Repair: Sendable {
         package let dating: RuleDating
-        package let isRuleNew: Bool, isRuleDeleted: Bool
+        package let isRuleDeleted: Bool
         /// One of the things that the repair would do.
         package let effect: PastEffect
     }
@@ -64,27 +64,23 @@ package struct RuleReview: Sendable {
         differences(from: log[.network][.rule], to: changed.log[.network][.rule], by: names)
     }
 
-    /// One for each new rule that replaces past values, and for each corrected rule whose mistake remains in them.
+    /// One for each corrected rule whose mistake remains in past values.
     package mutating func repairs() -> [Repair] {
         guard dating.start == nil else { return [] }
         let (known, versions) = (log[.network][.rule], changed.log[.network][.rule])
         var datings: [String: RuleDating] = [:]
-        for name in names where versions[name].count > known[name].count {
-            if !created.contains(name) {
-                datings[name] = Self.correction(of: RuleHistory(known[name]), at: now)
-            } else if !dating.onlyFills {
-                datings[name] = RuleDating(start: RuleHistory(versions[name]).creation?.reach, onlyFills: true)
-            }
+        for name in names.subtracting(created) where versions[name].count > known[name].count {
+            datings[name] = Self.correction(of: RuleHistory(known[name]), at: now)
         }
         var repaired = changed
         repaired.date(rules: datings, at: now)
         return differences(from: versions, to: repaired.log[.network][.rule], by: Set(datings.keys)).compactMap {
             let name = $0.change.rule
             // The minutes for which a mistake was active are not worth a warning.
-            let isNotable = created.contains(name) || $0.times.lowerBound < now - Self.mistakeTime
+            let isNotable = $0.times.lowerBound < now - Self.mistakeTime
             guard isNotable, let dating = datings.removeValue(forKey: name) else { return nil }
             let isDeleted = versions[name].last?.ruleVersion?.json == nil
-            return Repair(dating: dating, isRuleNew: created.contains(name), isRuleDeleted: isDeleted, effect: $0)
+            return Repair(dating: dating, isRuleDeleted: isDeleted, effect: $0)
         }
     }
 

@@ -6,9 +6,9 @@ internal import Labels
 
 /// How a change of some rules applies to the past.
 package struct RuleDating: Equatable, Sendable {
-    /// The time from which the change applies. Without it, only new rules apply to the past.
+    /// The time from which the change applies. Without it, only new rules apply to the past, which they fill.
     package let start: Int64?
-    /// Whether a rule leaves the values that earlier rules and imports had before it was created.
+    /// With a start: whether a rule leaves the values that earlier rules and imports had before it was created.
     package let onlyFills: Bool
 
     package init(start: Int64? = nil, onlyFills: Bool) {
@@ -46,14 +46,10 @@ extension FactRecorder {
         let known = log[.network][.rule]
         var versions: [String: RuleVersion] = [:]
         for (name, dating) in datings {
-            guard var version = known[name].last?.ruleVersion else { continue }
-            let isNew = created.contains(name) && version.json != nil
-            let replacesPast = isNew && version.onlyFills && !dating.onlyFills
-            let defaultStart = replacesPast ? RuleHistory(known[name]).creation?.reach : nil
-            guard let start = dating.start ?? defaultStart else { continue }
+            guard let start = dating.start, var version = known[name].last?.ruleVersion else { continue }
             version.start = start
             version.onlyFills = dating.onlyFills
-            version.limitsCreation = isNew
+            version.limitsCreation = created.contains(name) && version.json != nil
             version.removal = nil
             versions[name] = version
         }
