@@ -405,8 +405,8 @@ let package = Package(
         module(
             "API/AlertAPI",
             [
-                "AgentRecords", "Alerts", "AlertService", "APISupport", "Bytes", "Definitions", "EventLogs", "HTTPRouter", "JSON", "Labels",
-                "MetricCatalogue", "NetworkModel", "Notifications", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow",
+                "AgentRecords", "Alerts", "AlertService", "APISupport", "Bytes", "Definitions", "EventLogs", "FlowLanguage", "HTTPRouter",
+                "JSON", "Labels", "MetricCatalogue", "NetworkModel", "Notifications", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow",
                 "ShardEngine", "TrafficQueries", "Transport",
             ], common + requests),
         module(
@@ -469,7 +469,7 @@ let package = Package(
             exclude: ["Pages", "README.md", "Widgets", "libraries.txt"]),
 
         module("weir/Benchmarks", ["Bytes", "Capture", "NetworkTopology", "Packets", "SFlow", "ShardEngine"], common),
-        module("weir/Diagnosis", ["JSON", "ResponseCodes"], pure + cold),
+        module("weir/Diagnosis", ["Bytes", "JSON", "ResponseCodes"], pure + cold),
         module("weir/Settings", ["Bytes", "DataFiles"], pure + cold),
         program(
             "weir/Program",

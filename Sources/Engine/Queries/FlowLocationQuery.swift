@@ -27,7 +27,7 @@ package struct FlowLocationQuery: GatheredQuery {
     package func answer(of shards: [Shard], at instant: Instant) -> [FlowLocation]? {
         guard let shard = shards.first, let flow = shard.flow(named: flow) else { return nil }
         let definition = shard.flows[flow]
-        let keys = [keyText, KeyPattern.shown(keyText, of: definition)]
+        let keys = [keyText, KeyPattern.shown(keyText, separatedBy: definition.keySeparator)]
         return shards.views(of: agents, at: instant).flatMap { view in
             view.flowSources(flow).filter { agents.selects(view, source: $0) }.flatMap { source in
                 view.flows(flow, source: source).filter { keys.contains(definition.keyText($0.key)) }.map {

@@ -6,7 +6,7 @@ internal import ShardEngine
 
 /// A key's text in which empty fields match everything: `,10.0.0.9,` selects flows whose second key of three is that address.
 /// Missing fields match everything, too. Addresses may have any notation.
-struct KeyPattern: Sendable {
+package struct KeyPattern: Sendable {
     private let fields: [(written: ArraySlice<UInt8>, shown: ArraySlice<UInt8>)]
     private let separator: [UInt8]
     private let flow: ActiveFlow
@@ -24,8 +24,8 @@ struct KeyPattern: Sendable {
     }
 
     /// The pattern, with addresses in the notation of flow keys.
-    static func shown(_ text: String, of flow: ActiveFlow) -> String {
-        let separator = Array(flow.keySeparator.utf8)
+    package static func shown(_ text: String, separatedBy keySeparator: String) -> String {
+        let separator = Array(keySeparator.utf8)
         return String(decoding: Array(fields(of: text, separator).map(shown).joined(separator: separator)), as: UTF8.self)
     }
 

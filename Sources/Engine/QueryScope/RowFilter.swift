@@ -45,16 +45,18 @@ package struct RowFilter: Hashable, Sendable {
 }
 
 /// A pattern for a metric's value: text in which `*` stands for any characters. A number without `*` is compared by value,
-/// so that `1e9` finds `1000000000`.
+/// so that `1e9` finds `1000000000`, and so is an IPv6 address.
 package struct Pattern: Hashable, Sendable {
     package let text: String
     let number: Double?
     let isPlain: Bool
+    private let addresses: AddressPatterns
 
     package init(_ text: String) {
         self.text = text
         isPlain = !text.utf8.contains(UInt8(ascii: "*"))
         number = isPlain ? Double(text) : nil
+        addresses = AddressPatterns([text])
     }
 
     package func matches(_ value: MetricValue) -> Bool {
@@ -63,6 +65,7 @@ package struct Pattern: Hashable, Sendable {
             if let number { return value == number }
             return !isPlain && Wildcards.pattern(Array(text.utf8), matches: Array(value.decimalText.utf8))
         case .text(let value):
+            if addresses.matches(value) { return true }
             return isPlain ? value.utf8.elementsEqual(text.utf8) : Wildcards.pattern(Array(text.utf8), matches: Array(value.utf8))
         }
     }

@@ -43,6 +43,7 @@ extension QueryCoordinator {
         let query = ActiveFlowsQuery(agents: .all, flow: flow, maxFlows: ActiveFlowsQuery.maxFlowsMax, keyFilter: key)
         guard let found = try await activeFlows(query, at: instant) else { return nil }
         // Empty components of a filter match anything.
-        return found.flows.first { found.keyText($0).lowercased() == key.lowercased() }?.value
+        let keys: [String] = [key, KeyPattern.shown(key, separatedBy: found.keySeparator)]
+        return found.flows.first { keys.contains(found.keyText($0)) }?.value
     }
 }

@@ -144,7 +144,7 @@ package struct ActiveFlows: Sendable {
     package var flows: [ActiveFlowAnswer]
     /// Whether smaller flows may be missing because of `ActiveFlowsQuery.maxFlowsMax`.
     package var isTruncated: Bool
-    fileprivate let keySeparator: String
+    let keySeparator: String
 
     package func keyText(_ flow: ActiveFlowAnswer) -> String { PackedKey.text(flow.key, separator: keySeparator) }
 }

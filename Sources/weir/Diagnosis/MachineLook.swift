@@ -1,5 +1,7 @@
 // A machine's UDP sockets and tracked connections, parsed leniently from /proc.
 
+internal import Bytes
+
 package struct MachineLook: Sendable {
     /// A UDP socket of /proc/net/udp or udp6.
     package struct Socket: Hashable, Sendable {
@@ -63,8 +65,10 @@ package struct MachineLook: Sendable {
             guard let source = original["src"], let destination = original["dst"], let port = original["dport"].flatMap({ Int($0) }),
                 let realDestination = reply["src"], let realPort = reply["sport"].flatMap({ Int($0) })
             else { return nil }
+            // The kernel writes all 32 digits of an IPv6 address.
+            let sender: String = IPAddress(String(source))?.description ?? String(source)
             return TrackedFlow(
-                source: String(source), destination: String(destination), port: port, realDestination: String(realDestination),
+                source: sender, destination: String(destination), port: port, realDestination: String(realDestination),
                 realPort: realPort)
         }
     }

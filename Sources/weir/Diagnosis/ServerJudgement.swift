@@ -21,6 +21,17 @@ package struct ServerJudgement: Sendable {
         counted(now.figure(name), "datagram") + (growth(name) > 0 ? ", ongoing" : ", none in the last few seconds")
     }
 
+    /// Only the responses of this version are read, so the lack of a finding proves less for another one.
+    package static func versionFindings(server: String, doctor: String) -> [Finding] {
+        guard server != doctor else { return [] }
+        let version: String = server.isEmpty ? "an unknown version" : "version \(server)"
+        return [
+            .hint(
+                "The server has \(version), but this command has \(doctor), so findings such as security warnings may be missing.",
+                advice: "Run `weir doctor` with the server's own executable.")
+        ]
+    }
+
     // MARK: Receiving
 
     private var nothingArrives: Finding? {

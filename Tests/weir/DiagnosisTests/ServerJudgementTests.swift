@@ -11,6 +11,12 @@ import Testing
         #expect(findings(look, look) == [])
     }
 
+    @Test func anotherVersionIsNamed() {
+        #expect(ServerJudgement.versionFindings(server: "0.8-1", doctor: "0.8-1") == [])
+        let found: [Finding] = ServerJudgement.versionFindings(server: "0.7-1", doctor: "0.8-1")
+        #expect(found.first?.what.hasPrefix("The server has version 0.7-1, but this command has 0.8-1") == true)
+    }
+
     @Test func aServerThatHearsNobody() throws {
         let look = try serverLook(agents: [], analyzer: "\"sFlowDatagramsReceived\": 0, \"uptime\": 180000")
         #expect(findings(look, look).map(\.what) == ["No datagram has been received since the server started 3 min ago."])

@@ -1,8 +1,9 @@
 // The search of a list. Workers apply it to their part, so that a coordinator gets only a page.
 
+internal import Bytes
 package import Wire
 
-/// Words that an item must all contain. The case of ASCII letters is ignored.
+/// Words that an item must all contain. The case of ASCII letters is ignored, and so is the notation of an address.
 package struct SearchWords: Hashable, Sendable {
     package let text: String
     private let words: [[UInt8]]
@@ -11,7 +12,10 @@ package struct SearchWords: Hashable, Sendable {
 
     package init(_ text: String) {
         self.text = text
-        words = text.utf8.map(Self.lowercased).split(separator: UInt8(ascii: " ")).map(Array.init)
+        words = text.utf8.split(separator: UInt8(ascii: " ")).map { bytes in
+            let word = String(decoding: bytes, as: UTF8.self)
+            return (IPAddress(word)?.description ?? word).utf8.map(Self.lowercased)
+        }
     }
 
     package var isEmpty: Bool { words.isEmpty }

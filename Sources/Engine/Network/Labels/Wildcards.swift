@@ -8,6 +8,7 @@ package struct Wildcards: Hashable, Sendable {
     package let texts: [String]
     private let literals: Set<String>
     private let patterns: [[UInt8]]
+    private let addresses: AddressPatterns
 
     private static let star = UInt8(ascii: "*"), backslash = UInt8(ascii: "\\")
     /// Stands for any text in the reading with escapes. UTF-8 does not have this byte.
@@ -17,6 +18,7 @@ package struct Wildcards: Hashable, Sendable {
         self.texts = texts
         literals = Set(texts.filter { !$0.utf8.contains(Self.star) })
         patterns = texts.filter { $0.utf8.contains(Self.star) }.map { Array($0.utf8) }
+        addresses = AddressPatterns(texts)
     }
 
     package var isEmpty: Bool { texts.isEmpty }
@@ -26,7 +28,9 @@ package struct Wildcards: Hashable, Sendable {
     /// Whether any of them matches. Only the empty pattern matches a missing value.
     package func matches(_ text: String?) -> Bool {
         if literals.contains(text ?? "") { return true }
-        guard let text, !patterns.isEmpty else { return false }
+        guard let text else { return false }
+        if addresses.matches(text) { return true }
+        guard !patterns.isEmpty else { return false }
         let bytes = Array(text.utf8)
         return patterns.contains { Self.pattern($0, matches: bytes) }
     }

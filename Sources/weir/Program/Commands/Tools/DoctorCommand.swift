@@ -1,6 +1,7 @@
 // `weir doctor`: queries a running server twice, examines this machine, and explains what is wrong and how to correct it. The
 // rules are in the module Diagnosis.
 
+internal import Bytes
 internal import Definitions
 internal import Diagnosis
 internal import JSON
@@ -15,6 +16,9 @@ struct DoctorCommand {
     private static let columns = 96
 
     init(_ settings: Settings) { self.settings = settings }
+
+    /// The agent to examine: a name, or an address in the server's notation.
+    private var agent: String? { settings.agent.map { IPAddress($0)?.unmapped.description ?? $0 } }
 
     /// - Returns: the exit status, which is 1 when something is wrong.
     func run() async throws -> Int32 {
@@ -45,11 +49,12 @@ struct DoctorCommand {
         }
 
         if let (before, now) = looks {
+            findings += ServerJudgement.versionFindings(server: now.version, doctor: Weir.version)
             findings += ServerJudgement(before: before, now: now).findings() + ServerJudgement.securityFindings(before: before, now: now)
             findings += ServerJudgement.forwardingFindings(before: before, now: now)
             let agents = AgentJudgement(before: before, now: now)
-            findings += settings.agent.map { agents.findings(of: $0) } ?? agents.findings()
-            let chosen = settings.agent.map { name in Set(now.agents.filter { $0.isNamed(name) }.map(\.address)) }
+            findings += agent.map { agents.findings(of: $0) } ?? agents.findings()
+            let chosen = agent.map { name in Set(now.agents.filter { $0.isNamed(name) }.map(\.address)) }
             findings += NameDiagnosis(snmp: snmp, agents: chosen).findings() + NameDiagnosis.findings(unmatched: unmatched, agents: chosen)
             findings += HeaderDiagnosis.findings(defects: headerDefects, agents: chosen)
             findings += WarningDiagnosis.findings(of: now, agents: chosen)
@@ -80,7 +85,7 @@ struct DoctorCommand {
     }
 
     private func senders(_ look: ServerLook?) -> Set<String> {
-        guard let name = settings.agent else { return [] }
+        guard let name = agent else { return [] }
         let agents = look?.agents.filter { $0.isNamed(name) } ?? []
         return Set(agents.flatMap { $0.sources + [$0.address] } + [name])
     }
@@ -141,7 +146,7 @@ struct DoctorCommand {
             say("\(received) datagrams received; \(heard) of \(look.agents.count) agents reporting\n")
         }
         say("UDP port \(sflowPort(look)) on this host: \(machine.listeners)\n")
-        if let name = settings.agent, let look {
+        if let name = agent, let look {
             for line in AgentJudgement(before: look, now: look).summary(of: name) { say(wrapped(line, indent: 3)) }
         }
         if !findings.contains(where: { $0.weight == .fault }) { say("\nNo problems found.\n") }
