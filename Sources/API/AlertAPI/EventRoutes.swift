@@ -6,6 +6,7 @@ package import APISupport
 internal import Bytes
 internal import Definitions
 package import EventLogs
+internal import FlowLanguage
 package import HTTPRouter
 internal import JSON
 internal import Labels
@@ -53,7 +54,7 @@ package struct EventRoutes: Sendable {
 
     private func parameters(_ name: String, _ id: String, _ max: String, of what: String) -> [Route.Parameter] {
         [
-            Route.Parameter(name, "Filter by \(what); may be repeated."),
+            Route.Parameter(name, "Filter by \(what); may be repeated.", isRepeatable: true),
             Route.Parameter(id, "Return only entries with a larger ID; by default all retained entries.", example: "-1"),
             Route.Parameter(
                 max, "Maximum number of entries: the oldest after `\(id)` if it is given, otherwise the newest.", example: "10"),
@@ -101,6 +102,13 @@ package struct EventRoutes: Sendable {
 
     // MARK: What is exceeded now
 
+    /// True without a key or without `wanted` ones, whose addresses may have any notation.
+    private func hasKey(_ key: String?, ofFlow flow: String, among wanted: [String]) -> Bool {
+        guard let key, !wanted.isEmpty else { return true }
+        let separator: String = traffic.definitions().flows[flow]?.fs ?? ","
+        return wanted.contains { $0 == key || KeyPattern.shown($0, separatedBy: separator) == key }
+    }
+
     private var triggered: Route {
         Route(
             .get, "/triggered/{agents}/json", needs: .read, group: "Thresholds", summary: "List currently exceeded thresholds",
@@ -109,9 +117,9 @@ package struct EventRoutes: Sendable {
                 + "`timeout`, so that it has not re-armed yet. `flowKey` is present only with `byFlow`.",
             pathParameters: [.agents],
             queryParameters: [
-                Route.Parameter("thresholdID", "Filter by threshold; may be repeated.", example: "busy"),
-                Route.Parameter("metric", "Filter by data source and metric, as they appear in an event.", example: "4.ifinutilization"),
-                Route.Parameter("flowKey", "Filter by flow key, for thresholds with `byFlow`.", example: "10.0.0.1"),
+                Route.Parameter("thresholdID", "Filter by threshold; may be repeated.", example: "busy", isRepeatable: true, allowsEmpty: false),
+                Route.Parameter("metric", "Filter by data source and metric, as they appear in an event.", example: "4.ifinutilization", allowsEmpty: false),
+                Route.Parameter("flowKey", "Filter by flow key, for thresholds with `byFlow`.", example: "10.0.0.1", isRepeatable: true),
             ] + Route.Parameter.paging(searching: "the threshold, the agent's address, the metric or the flow key"),
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),
             problems: [400: "invalid agents or metric"]
@@ -134,7 +142,7 @@ package struct EventRoutes: Sendable {
             let found = query.sorted(inShards + (await fabricThresholds?.triggered(query) ?? [])).filter { one in
                 (metric.map { [nil, one.place.source].contains($0.source) && $0.metric == MetricName(one.metric, in: traffic.catalogue) }
                     ?? true)
-                    && (one.flowKey == nil || request.values("flowKey").isEmpty || request.values("flowKey").contains(one.flowKey ?? ""))
+                    && hasKey(one.flowKey, ofFlow: one.metric, among: request.values("flowKey"))
                     && page.matches([one.threshold, one.place.agent.description, one.metric, one.flowKey])
             }
             return .json(indent: indent) { json in

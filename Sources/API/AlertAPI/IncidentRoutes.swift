@@ -75,9 +75,10 @@ package struct IncidentRoutes: Sendable {
                 Route.Parameter("to", "End of the interval; by default now."),
                 Route.Parameter(
                     "agent", "Only incidents that concern this agent address or node; may be repeated.",
-                    example: "leaf1"),
+                    example: "leaf1", isRepeatable: true, allowsEmpty: false),
                 Route.Parameter(
-                    "ifindex", "With `agent`, only those that concern this port; may be repeated.", example: "1"),
+                    "ifindex", "With `agent`, only those that concern this port; may be repeated.", example: "1",
+                    isRepeatable: true, allowsEmpty: false),
                 Route.Parameter(
                     "severity", "Minimum severity: info (default), warning or critical.", example: "warning"),
                 Route.Parameter(
@@ -120,9 +121,9 @@ package struct IncidentRoutes: Sendable {
 
     private func select(_ incidents: [Incident], _ request: RouteRequest) throws -> [Incident] {
         let switches: [String] = request.values("agent").filter { !$0.isEmpty }
-        let agents = Set(switches.compactMap { IPAddress($0) })
+        let agents = Set(switches.compactMap { IPAddress($0)?.unmapped })
         // A switch without a name is called by its address.
-        let nodes = Set(switches.map { IPAddress($0)?.description ?? $0 })
+        let nodes = Set(switches.map { IPAddress($0)?.unmapped.description ?? $0 })
         let ports = Set(try request.ifIndexes().map(AlertDataSource.init(ifIndex:)))
         guard ports.isEmpty || !switches.isEmpty else {
             throw HTTPProblem.missingParameter("agent", "ifindex requires the parameter agent")

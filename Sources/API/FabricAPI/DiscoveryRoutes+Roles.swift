@@ -29,7 +29,9 @@ extension DiscoveryRoutes {
                 + "`aggMode=dedup` uses it: `edge`, `transit` or `unknown`, and its `reason`. "
                 + "`coverage` shows how many ports with "
                 + "transit traffic have a link in the configured and in the discovered topology.",
-            queryParameters: [Route.Parameter("role", "Only ports with this role.", example: "unknown")]
+            queryParameters: [
+                Route.Parameter("role", "Only ports with this role.", example: "unknown", allowsEmpty: false)
+            ]
                 + Route.Parameter.paging(searching: "the name or address of a device"),
             answer: .object, problems: Route.historyProblems
         ) { request in

@@ -14,7 +14,7 @@ extension RouteRequest {
             guard parts.count == 2, let agent = IPAddress(String(parts[0])), let ifIndex = UInt32(parts[1]) else {
                 throw HTTPProblem.invalidParameter("port", "port=\(text): expected AGENT>IFINDEX, such as 10.0.1.1>1")
             }
-            return SwitchPort(agent, ifIndex)
+            return SwitchPort(agent.unmapped, ifIndex)
         }
         return Set(ports)
     }
@@ -26,10 +26,20 @@ extension RouteRequest {
                 guard let agent = IPAddress(text) else {
                     throw HTTPProblem.invalidParameter("agent", "agent=\(text): expected an IP address")
                 }
-                return agent
+                return agent.unmapped
             })
     }
 
+    /// The value of a parameter as an address or a prefix; nil if it is missing or something else.
+    func network(_ name: String) throws -> AddressPrefix? {
+        guard let text = text(name) else { return nil }
+        if let network = AddressPrefix.network(ofMistyped: text) {
+            throw HTTPProblem.invalidParameter(
+                name,
+                "\(name)=\(text) has host bits set; write \(network) for the network, or the address without a length")
+        }
+        return AddressPrefix(text)
+    }
 }
 
 func choice<Choice: RawRepresentable<String> & CaseIterable>(_ text: String, for name: String) throws -> Choice {

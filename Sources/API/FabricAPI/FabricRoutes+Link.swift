@@ -25,9 +25,9 @@ extension FabricRoutes {
                 + "Each of its `ends` has `ports`: the members of a LAG, or the port itself, with the `metrics` and "
                 + "optical `lanes` of the latest poll.",
             queryParameters: [
-                Route.Parameter("name", "Name of the link.", example: "spine1:swp1-leaf1:swp49"),
-                Route.Parameter("agent", "Agent address of one end.", example: "10.0.1.1"),
-                Route.Parameter("ifindex", "ifIndex of that end.", example: "1"),
+                Route.Parameter("name", "Name of the link.", example: "spine1:swp1-leaf1:swp49", allowsEmpty: false),
+                Route.Parameter("agent", "Agent address of one end.", example: "10.0.1.1", allowsEmpty: false),
+                Route.Parameter("ifindex", "ifIndex of that end.", example: "1", allowsEmpty: false),
                 Route.Parameter(
                     "from",
                     "Adds the `status`, `findings` and `unchecked` of a verdict since then, and "

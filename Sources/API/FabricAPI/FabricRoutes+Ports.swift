@@ -15,8 +15,10 @@ extension FabricRoutes {
                 "Weir extension. Each port has a `kind`: `fabric`, `host`, `external`, `virtual`, `lag`, `unused` or "
                 + "`unknown`. It is `stated` if it comes from the topology.",
             queryParameters: [
-                Route.Parameter("agent", "Only ports of this agent address; may be repeated.", example: "10.0.1.1"),
-                Route.Parameter("kind", "Only ports of this kind.", example: "unknown"),
+                Route.Parameter(
+                    "agent", "Only ports of this agent address; may be repeated.", example: "10.0.1.1",
+                    isRepeatable: true, allowsEmpty: false),
+                Route.Parameter("kind", "Only ports of this kind.", example: "unknown", allowsEmpty: false),
                 Route.Parameter(
                     "cachedCounters", "Only ports whose agent repeats its counters. Their utilization is corrected.",
                     example: "true"),

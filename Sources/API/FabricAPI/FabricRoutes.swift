@@ -57,12 +57,13 @@ package struct FabricRoutes: Sendable {
                     "kind",
                     "Only problems of these kinds, separated by `,`: "
                         + FabricProblem.Kind.monitored.map { "`\($0.rawValue)`" }.joined(separator: ", ") + ".",
-                    example: "link_down,errors"),
+                    example: "link_down,errors", allowsEmpty: false),
                 Route.Parameter(
                     "maxProblems", "Maximum number of problems (default 1000); `count` includes the others.",
                     example: "10"),
                 Route.Parameter(
-                    "agent", "Only problems with an end at this agent address; may be repeated.", example: "10.0.1.1"),
+                    "agent", "Only problems with an end at this agent address; may be repeated.", example: "10.0.1.1",
+                    isRepeatable: true, allowsEmpty: false),
             ] + Route.Parameter.paging(searching: "the summary", limit: nil) + [.label],
             answer: .object, problems: [400: "invalid parameter"]
         ) { request in
@@ -101,11 +102,15 @@ package struct FabricRoutes: Sendable {
                 + "that a window can show. The header `Weir-Count` has the number of links on all pages.",
             queryParameters: [
                 Route.Parameter(
-                    "agent", "Only links with an end at this agent address; may be repeated.", example: "10.0.1.1"),
+                    "agent", "Only links with an end at this agent address; may be repeated.", example: "10.0.1.1",
+                    isRepeatable: true, allowsEmpty: false),
                 Route.Parameter("servers", "true adds the cables of servers that run an sFlow agent.", example: "true"),
                 Route.Parameter("brief", "true omits `received`.", example: "true"),
-                Route.Parameter("port", "Only links at this `AGENT>IFINDEX`; may be repeated.", example: "10.0.1.1>1"),
-                Route.Parameter("status", "Only links that are up, down, disabled or unknown.", example: "up"),
+                Route.Parameter(
+                    "port", "Only links at this `AGENT>IFINDEX`; may be repeated.", example: "10.0.1.1>1",
+                    isRepeatable: true, allowsEmpty: false),
+                Route.Parameter(
+                    "status", "Only links that are up, down, disabled or unknown.", example: "up", allowsEmpty: false),
                 Route.Parameter("ranked", "true lists faulty links first, then the busiest.", example: "true"),
                 FabricRoutes.linkTime, .label,
             ] + Route.Parameter.paging(searching: FabricRoutes.linkTexts),

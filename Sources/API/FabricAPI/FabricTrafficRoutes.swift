@@ -44,8 +44,8 @@ package struct FabricTrafficRoutes: Sendable {
     private func response(_ value: JSONValue) -> HTTPResponse { .json(indent: indent) { $0.value(value) } }
 
     private static let selection = [
-        Route.Parameter("source", "Source IP address or prefix.", example: "10.1.1.1"),
-        Route.Parameter("destination", "Destination IP address or prefix.", example: "10.1.0.0/16"),
+        Route.Parameter("source", "Source IP address or prefix.", example: "10.1.1.1", allowsEmpty: false),
+        Route.Parameter("destination", "Destination IP address or prefix.", example: "10.1.0.0/16", allowsEmpty: false),
         Route.Parameter("filter", "A filter as in flow definitions.", example: "ipprotocol=tcp"),
         Route.Parameter.match,
     ]
@@ -74,7 +74,8 @@ package struct FabricTrafficRoutes: Sendable {
                 + "30 seconds, which requires the history. `members` are the `membersUp` of `membersTotal`; the "
                 + "others are `down`. Standby links are not members.",
             queryParameters: [
-                Route.Parameter("node", "Only the groups of this node or agent address.", example: "leaf1"),
+                Route.Parameter(
+                    "node", "Only the groups of this node or agent address.", example: "leaf1", allowsEmpty: false),
                 Route.Parameter("maxGroups", "Maximum number of groups (default 100).", example: "10"),
             ] + Route.Parameter.paging(searching: "the name or address of a switch", limit: nil) + [.label],
             answer: .object, problems: [400: "invalid parameter"]
@@ -112,7 +113,9 @@ package struct FabricTrafficRoutes: Sendable {
                 + "`sampledPacketsPerSecond` counts only the packet samples that are marked as discarded. "
                 + "`portCount` and `flowCount` are the numbers on all pages, or null if only the largest were read.",
             queryParameters: Self.selection + Self.interval(seconds: 60) + [
-                Route.Parameter("agent", "Only the drops of this agent address.", example: "10.0.1.1"),
+                Route.Parameter(
+                    "agent", "Only the drops of this agent address.", example: "10.0.1.1", isRepeatable: true,
+                    allowsEmpty: false),
                 Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10"),
                 .label, .labelTime,
             ] + Route.Parameter.paging(searching: "the location, the reason or a flow's fields", limit: nil),
@@ -180,8 +183,7 @@ package struct FabricTrafficRoutes: Sendable {
         var terms = try PacketEnd.allCases.compactMap { end -> SampleFilter? in
             let name = end.rawValue
             guard let text = request.text(name) else { return nil }
-            let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-            guard IPAddress(String(parts[0])) != nil, parts.count == 1 || UInt8(parts[1]) != nil else {
+            guard try request.network(name) != nil else {
                 throw HTTPProblem.invalidParameter(name, "\(name)=\(text): expected an IP address or a prefix")
             }
             return .has([text], at: end)

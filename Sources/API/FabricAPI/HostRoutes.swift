@@ -146,9 +146,11 @@ package struct HostRoutes: Sendable {
                 Route.Parameter(
                     "address",
                     "Up to \(HostRoutes.addressesMax) IP or MAC addresses, separated by `,`; may be repeated.",
-                    example: "10.1.1.1"),
+                    example: "10.1.1.1", isRepeatable: true),
                 Route.Parameter("search", "A part of a name.", example: "host1"),
-                Route.Parameter("port", "An access port, as `AGENT>IFINDEX`; may be repeated.", example: "10.0.1.1>1"),
+                Route.Parameter(
+                    "port", "An access port, as `AGENT>IFINDEX`; may be repeated.", example: "10.0.1.1>1",
+                    isRepeatable: true, allowsEmpty: false),
                 Route.Parameter("offset", "Number of matches to skip.", example: "0"),
                 Route.Parameter("limit", "Maximum number of matches (default 20).", example: "10"),
             ],
@@ -213,9 +215,12 @@ package struct HostRoutes: Sendable {
                 + "`unchecked`. If several `tenants` use the addresses, the status is `unknown` until one is selected "
                 + "with an address such as `10.1.1.1@vlan10` or `10.1.1.1@vni5001`. Requires the history.",
             queryParameters: [
-                Route.Parameter("source", "Host name, prefix, or IP addresses separated by `,`.", example: "10.1.1.1"),
                 Route.Parameter(
-                    "destination", "Host name, prefix, or IP addresses separated by `,`.", example: "10.1.2.1"),
+                    "source", "Host name, prefix, or IP addresses separated by `,`.", example: "10.1.1.1",
+                    allowsEmpty: false),
+                Route.Parameter(
+                    "destination", "Host name, prefix, or IP addresses separated by `,`.", example: "10.1.2.1",
+                    allowsEmpty: false),
                 Route.Parameter(
                     "filter", "A filter as in flow definitions. Its addresses and ports are swapped for `reverse`.",
                     example: "ipprotocol=tcp"),
@@ -268,9 +273,11 @@ package struct HostRoutes: Sendable {
             return PathEnd(
                 name: names.count == 1 ? names[names.startIndex] : nil, addresses: addresses.map(\.description))
         }
-        let parts = text.split(separator: "/", omittingEmptySubsequences: false)
-        if parts.count == 2, let address = IPAddress(String(parts[0])), let length = UInt8(parts[1]) {
-            return PathEnd(addresses: ["\(address)/\(length)"])
+        if let network = try request.network(parameter) {
+            return PathEnd(addresses: ["\(network.address)/\(network.length)"])
+        }
+        guard IPAddress(String(text.prefix { $0 != "/" })) == nil else {
+            throw HTTPProblem.invalidParameter(parameter, "\(parameter)=\(text): invalid prefix length")
         }
         let found = await hosts.hosts(named: text)
         guard !found.isEmpty else {

@@ -101,7 +101,9 @@ package struct JobRoutes: Sendable {
         let wanted = try request.interval(now: now, default: 300)
         let end = min(wanted.upperBound, now.nanoseconds + 1_000_000)
         let start = max(wanted.lowerBound, end - GPUJobMonitor.lengthMax)
-        guard start <= now.nanoseconds else { throw HTTPProblem.badRequest("the interval is in the future") }
+        guard start <= now.nanoseconds else {
+            throw HTTPProblem.invalidParameter("from", "the interval is in the future")
+        }
         if start > wanted.lowerBound {
             request.warnings.add(.intervalShortened, "only the last hour of the interval was analyzed")
         }

@@ -17,17 +17,28 @@ package struct Route: Sendable {
         package let example: String?
         /// Whether a request without this query parameter is refused.
         package let isRequired: Bool
+        package let isRepeatable: Bool
+        /// Whether an empty value counts as missing. False for a selector, which would then select everything.
+        package var allowsEmpty: Bool
 
         /// Stands for the whole label selector. A route with `{agents}` in its path has it implicitly.
         package static let label = Parameter(
             "label.site",
             "Only switches and ports with this value; likewise for any other label. May be repeated, and `*` matches any text.")
 
-        package init(_ name: String, _ help: String, example: String? = nil, isRequired: Bool = false) {
+        package init(_ name: String, _ help: String, example: String? = nil, isRequired: Bool = false, isRepeatable: Bool = false, allowsEmpty: Bool = true) {
             self.isRequired = isRequired
+            self.isRepeatable = isRepeatable
+            self.allowsEmpty = allowsEmpty
             self.name = name
             self.help = help
             self.example = example
+        }
+
+        package var refusingEmpty: Parameter {
+            var parameter = self
+            parameter.allowsEmpty = false
+            return parameter
         }
     }
 
@@ -78,7 +89,8 @@ package struct Route: Sendable {
     /// Whether the server reads the query. The query of a web page belongs to the page's own script.
     var readsQuery: Bool {
         switch answer {
-        case .html, .file, .redirect: false
+        case .html, .redirect: false
+        case .file: !queryParameters.isEmpty
         case .json, .text, .nothing: true
         }
     }

@@ -3,7 +3,6 @@
 internal import Bytes
 internal import Labels
 package import QueryScope
-internal import ResponseCodes
 package import Transport
 
 package struct RouteRequest: Sendable {
@@ -27,7 +26,8 @@ package struct RouteRequest: Sendable {
         self.parameters = parameters
         self.warnings = warnings
         auditedParts = AuditedParts(of: caller)
-        let pairs = try RouteRequest.parse(http.query ?? "")
+        // jQuery adds `_` to bypass caches.
+        let pairs = try RouteRequest.parse(http.query ?? "").filter { $0.name != "_" }
         query = pairs.filter { LabelSelector.labelName(in: $0.name) == nil }
         // `**` is any value or none, which is no condition. Dashboards need a single value for that.
         let unrestricted = Set(pairs.filter { $0.value == "**" }.map(\.name))
@@ -39,26 +39,6 @@ package struct RouteRequest: Sendable {
 
     /// All values of a query parameter.
     package func values(_ name: String) -> [String] { query.filter { $0.name == name }.map(\.value) }
-
-    /// Unlike other unknown parameters, a selector is refused: the response would pass for that of the selection.
-    func refuseLabels(unlessTakenBy route: Route) throws(HTTPProblem) {
-        // Pages and scripts read their query themselves.
-        guard let first = labelParameters.first, !route.takesLabels, route.readsQuery, !route.takesFilters else { return }
-        throw .invalidParameter(first.name, "\(first.name): this endpoint cannot select by labels")
-    }
-
-    /// Reports query parameters that the route does not have. They are ignored, not refused, because published monitors send
-    /// some; the warning makes a misspelt one noticeable.
-    func warnAboutUnknownParameters(of route: Route) {
-        guard route.readsQuery, !route.takesFilters else { return }
-        let known = route.queryParameters.map(\.name).filter { $0 != Route.Parameter.label.name }
-        for (name, _) in query where !known.contains(name) {
-            let hint =
-                slip(of: name, among: known).map { didYouMean([$0]) }
-                ?? (known.isEmpty ? "; this endpoint takes no parameters" : "; valid parameters: \(known.joined(separator: ", "))")
-            warnings.add(.unknownParameter, "unknown parameter '\(name)' is ignored\(hint)", ["parameter": name])
-        }
-    }
 
     private static func parse(_ text: String) throws -> [(name: String, value: String)] {
         try text.unicodeScalars.split(separator: "&").map { pair in

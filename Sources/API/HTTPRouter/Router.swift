@@ -81,7 +81,7 @@ package struct Router: HTTPResponder {
                 request, caller: caller ?? .anonymous(role: nil, address: request.remoteAddress), parameters: parameters, warnings: warnings
             )
             permitted = try authorize(understood, for: route)
-            try understood.refuseLabels(unlessTakenBy: route)
+            try understood.validate(for: route)
             if let response = await relay?(understood, route) { return response }
             understood.warnAboutUnknownParameters(of: route)
             guard let role = permitted, Router.isChange(route, role) else { return try await route.handler(understood) }

@@ -87,7 +87,8 @@ package struct ComparisonRoute: Sendable {
             try request.time("baselineFrom", now: now).map { $0 * 1_000_000 }
             ?? max(0, end - Int64(interval.count))
         guard start < end else {
-            throw HTTPProblem.badRequest("the baseline is empty: baselineFrom must be before baselineTo")
+            throw HTTPProblem.invalidParameter(
+                "baselineFrom", "the baseline is empty: baselineFrom must be before baselineTo")
         }
         return start..<end
     }

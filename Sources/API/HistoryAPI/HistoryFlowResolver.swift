@@ -39,7 +39,7 @@ package struct HistoryFlowResolver: Sendable {
                 "aggMode",
                 "max (default), dedup, min, sum, avg, edge, core, agent, or ports for a row per data source.",
                 example: "sum"),
-            Route.Parameter("dataSource", "Only this data source of the agents.", example: "1"),
+            Route.Parameter("dataSource", "Only this data source of the agents.", example: "1", allowsEmpty: false),
             Route.Parameter(
                 "basedOn", "samples, or summaries wherever they suffice (default: the more precise).",
                 example: "samples"),

@@ -20,16 +20,17 @@ struct PortParameters {
     let resolver: AgentResolver
     /// Those of the route. Others are filters if they name a metric.
     let known: [Route.Parameter]
-    /// Whether unknown parameters are rejected, because ignoring a misspelled filter would bill all ports.
-    var isStrict = false
 
     static let all = [
         Route.Parameter(
             "iftype", "Only ports of this type, so that a sum has a LAG or its members; may be repeated.",
-            example: "ethernetCsmacd"),
-        Route.Parameter("ifname", "Only ports with this name; `*` matches any text.", example: "swp*"),
+            example: "ethernetCsmacd", isRepeatable: true, allowsEmpty: false),
         Route.Parameter(
-            "ports", "Only these ports: `agent/ifIndex`, separated by `,`.", example: "10.0.1.1/49,10.0.1.2/49"),
+            "ifname", "Only ports with this name; `*` matches any text.", example: "swp*", isRepeatable: true,
+            allowsEmpty: false),
+        Route.Parameter(
+            "ports", "Only these ports: `agent/ifIndex`, separated by `,`.", example: "10.0.1.1/49,10.0.1.2/49",
+            isRepeatable: true, allowsEmpty: false),
         .labelTime,
     ]
 
@@ -43,18 +44,14 @@ struct PortParameters {
         var live = recorded
         let names = known.map(\.name)
         for (name, value) in request.query {
-            if PortFilter.Attribute(rawValue: MetricName(name, in: traffic.catalogue).name) != nil {
-                recorded.append((name, value))
-            } else if names.contains(name) {
-                continue
-            } else if traffic.catalogue.columns(named: name).isEmpty {
-                let hint = slip(of: name, among: names + traffic.catalogue.names).map { didYouMean([$0]) }
-                if isStrict { throw HTTPProblem.invalidParameter(name, "unknown parameter '\(name)'\(hint ?? "")") }
-                request.warnings.add(
-                    .unknownParameter, "unknown parameter '\(name)' is ignored\(hint ?? "")", ["parameter": name])
-            } else {
-                live.append((name, value))
+            let isRecorded: Bool = PortFilter.Attribute(rawValue: MetricName(name, in: traffic.catalogue).name) != nil
+            guard isRecorded || !names.contains(name) else { continue }
+            guard isRecorded || !traffic.catalogue.columns(named: name).isEmpty else {
+                let filters: [String] = PortFilter.Attribute.allCases.map(\.rawValue) + traffic.catalogue.names
+                throw HTTPProblem.unknownParameter(name, among: known + [.label], filters: filters)
             }
+            guard !value.isEmpty else { throw HTTPProblem.emptyParameter(name) }
+            if isRecorded { recorded.append((name, value)) } else { live.append((name, value)) }
         }
         var filter = PortFilter.none
         filter.attributes = try RowFilter(recorded, in: traffic.catalogue)

@@ -26,7 +26,9 @@ package struct LabelRoutes: Sendable {
             details: "Weir extension. Counts the `switches`, `ports`, `prefixes` and `segments` (VLANs and VNIs) "
                 + "that have each label and value. `ports` includes those that inherit it.",
             queryParameters: [
-                Route.Parameter("name", "Only this label; may be repeated.", example: "tier"),
+                Route.Parameter(
+                    "name", "Only this label; may be repeated.", example: "tier", isRepeatable: true, allowsEmpty: false
+                ),
                 Route.Parameter("limit", "Maximum number of values per label (default 1000).", example: "10"), .label,
             ] + Route.Parameter.paging(searching: "a value", limit: nil),
             answer: .object, problems: [400: "invalid parameter", 503: "the labels are not loaded yet"]

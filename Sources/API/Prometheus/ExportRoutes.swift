@@ -77,7 +77,7 @@ package struct ExportRoutes: Sendable {
         Route.Parameter("metric", "Name of the metric in the response.", example: "pair", isRequired: true),
         Route.Parameter(
             "key", "Flow keys, separated by `,`; may be repeated.", example: "ipsource,ipdestination",
-            isRequired: true),
+            isRequired: true, isRepeatable: true),
         Route.Parameter("value", "Value to measure.", example: "bytes", isRequired: true),
         Route.Parameter("label", "Label names for the keys, by position; defaults to the key name.", example: "src,dst"),
         Route.Parameter("filter", "Filter that selects the samples to count.", example: "ipprotocol=6"),

@@ -47,7 +47,8 @@ enum AgentList {
         case .address, .name: return 0
         case .relevance:
             let name = agent.displayName?.lowercased() ?? ""
-            let isExact = [name, String(name.prefix { $0 != "." }), agent.address.description].contains(search)
+            let isExact = [name, String(name.prefix { $0 != "." }), agent.address.description.lowercased()].contains(
+                search)
             return isExact ? -1 : Double(name.utf8.count)
         case .dataSources: return Double(max(agent.flow.dataSources, agent.counter.dataSources))
         case .datagrams: return Double(statistics.datagrams) / max(1, Double(agent.lastArrival - agent.firstArrival))

@@ -28,7 +28,7 @@ struct AgentRoutes: Sendable {
                 + "devices reports the same port. `name` is the name assigned with `/name`, or the node in the topology of an agent "
                 + "without a `hostName`.",
             queryParameters: [
-                Route.Parameter("agent", "Filter by agent address or host name; may be repeated.", example: "10.0.0.1")
+                Route.Parameter("agent", "Filter by agent address or host name; may be repeated.", example: "10.0.0.1", isRepeatable: true)
             ] + AgentList.parameters + [.label],
             answer: .json(schema: #"{"type":"object","additionalProperties":{"type":"object"}}"#), problems: [400: "invalid parameter"]
         ) { request in

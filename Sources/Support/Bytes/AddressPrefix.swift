@@ -34,6 +34,12 @@ package struct AddressPrefix: Hashable, Sendable, CustomStringConvertible, Lossl
         self.init(address, length: length)
     }
 
+    /// The network of a text such as `10.1.1.5/24`; nil unless the text is a prefix with host bits.
+    package static func network(ofMistyped text: String) -> AddressPrefix? {
+        guard let prefix = AddressPrefix(text), IPAddress(String(text.prefix { $0 != "/" })) != prefix.address else { return nil }
+        return prefix
+    }
+
     package var description: String {
         length == (address.isIPv6 ? 128 : 32) ? address.description : "\(address)/\(length)"
     }

@@ -50,9 +50,9 @@ struct QueryContextTests {
         }
     }
 
-    @Test func onlyARouteWithTheParameterChecksTheTimeOfLabels() async {
+    @Test func onlyARouteWithTheParameterTakesATimeOfLabels() async {
         #expect(await get(router([.labelTime]) { _ in .text("") }, query: "labels=current").status == 200)
         #expect(await get(router([.labelTime]) { _ in .text("") }, query: "labels=then").status == 400)
-        #expect(await get(router { _ in .text("") }, query: "labels=then").status == 200)
+        #expect(await get(router { _ in .text("") }, query: "labels=current").status == 400)
     }
 }

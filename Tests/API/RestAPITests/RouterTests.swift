@@ -17,7 +17,7 @@ import Transport
 
     /// A route that answers with its path, the parameters and the query.
     private func echo(_ method: Route.Method = .get, _ path: String, _ names: String...) -> Route {
-        Route(method, path, needs: .read, group: "", summary: "", answer: .text(example: "")) { request in
+        Route(method, path, needs: .read, group: "", summary: "", takesFilters: true, answer: .text(example: "")) { request in
             let values = names.map { request.parameter($0) }
             let query = request.query.map { "\($0.name)=\($0.value)" }
             return .text("\(method.rawValue) \(path) \(values) \(query)")
@@ -90,7 +90,8 @@ import Transport
         #expect(surprise.0 == 500 && !surprise.1.contains("Surprise"), "what is inside stays inside")
     }
 
-    @Test func unknownParametersAreIgnoredAndTold() async {
+    @Test func theRoutesOfSFlowRTWarnAboutUnknownParameters() async {
+        let path = "/agents/json"
         let parameters = [Route.Parameter("agent", ""), Route.Parameter("n", "")]
         func route(_ path: String, _ answer: Route.Answer, takesFilters: Bool = false) -> Route {
             Route(.get, path, needs: .read, group: "", summary: "", queryParameters: parameters, takesFilters: takesFilters, answer: answer)
@@ -100,23 +101,23 @@ import Transport
         }
         let log = InMemoryLogHandler()
         let router = Router(
-            [route("/x", .text(example: "")), route("/page", .html), route("/filtered", .text(example: ""), takesFilters: true)],
+            [route(path, .text(example: "")), route("/page", .html), route("/filtered", .text(example: ""), takesFilters: true)],
             access: NoAuthentication(), logger: Logger(label: "test") { _ in log })
         func warnings(_ path: String, _ query: String) async -> [String] {
             let response = await router.respond(to: HTTPRequest(method: "GET", path: path, query: query))
             #expect(response.status == 200)
             return response.headers.values("warning")
         }
-        #expect(await ask(router, "/x", query: "agent=1&n=2&x=0&agent=3").1 == "1|3")
-        #expect(await warnings("/x", "agent=1&n=2") == [])
-        #expect(await warnings("/x", "agents=1&n=2") == [#"299 weir "unknown parameter 'agents' is ignored; did you mean agent?""#])
+        #expect(await ask(router, path, query: "agent=1&n=2&x=0&agent=3").1 == "1|3")
+        #expect(await warnings(path, "agent=1&n=2") == [])
+        #expect(await warnings(path, "agents=1&n=2") == [#"299 weir "unknown parameter 'agents' is ignored; did you mean agent?""#])
         #expect(
-            await warnings("/x", "%22%0D%0A%C3%A9=1") == [#"299 weir "unknown parameter '\"???' is ignored; valid parameters: agent, n""#]
+            await warnings(path, "%22%0D%0A%C3%A9=1") == [#"299 weir "unknown parameter '\"???' is ignored; valid parameters: agent, n""#]
         )
         #expect(await warnings("/page", "keys=ipsource") == [])
         #expect(await warnings("/filtered", "ifname=swp1") == [])
-        for number in 0..<300 { #expect(await warnings("/x", "p\(number)=1").count == 1) }
-        #expect(await warnings("/x", (0..<300).map { "q\($0)" }.joined(separator: "&")).count == 8)
+        for number in 0..<300 { #expect(await warnings(path, "p\(number)=1").count == 1) }
+        #expect(await warnings(path, (0..<300).map { "q\($0)" }.joined(separator: "&")).count == 8)
         let logged = log.entries.map { "\($0.metadata)" }
         #expect(logged.filter { $0.contains("'agents'") }.count == 1, "once for each")
         #expect(logged.count == 201, "and bounded")

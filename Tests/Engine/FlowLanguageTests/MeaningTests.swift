@@ -24,14 +24,14 @@ struct MeaningTests {
     @Test(
         "compared as it is meant",
         arguments: [
-            // Prefixes, with or without bits after the prefix.
-            ("ipsource=192.0.2.0/24", true), ("ipsource=192.0.2.99/24", true), ("ipsource=192.0.3.0/24", false),
+            // Prefixes.
+            ("ipsource=192.0.2.0/24", true), ("ipsource=192.0.3.0/24", false),
             ("ipsource=0.0.0.0/0", true),
             ("ipsource!=192.0.2.0/24", false), ("ipsource=10.0.0.0/8,192.0.2.0/24", true),
             ("ipsource=192.0.2.10/32", true),
             ("or:ip6source:ipsource=2001:db8::/32,192.0.0.0/16", true),
             ("if:[ipsource]:192.0.2.0/24:ipprotocol:vlan=6", true),
-            ("mask:ipsource:24=192.0.2.0", true), ("mask:ipsource:24=192.0.2.10/24", true),
+            ("mask:ipsource:24=192.0.2.0", true), ("mask:ipsource:24=192.0.2.0/24", true),
             ("map:ipdestination:shared=null", true),
             // Names, and hexadecimal numbers.
             ("ipprotocol=tcp", true), ("ipprotocol=TCP", true), ("ipprotocol=udp", false), ("ipprotocol=17,tcp", true),
@@ -55,6 +55,16 @@ struct MeaningTests {
         #expect(try packet.passes(filter, environment) == isAccepted)
         #expect(
             try CompiledFlow(FlowDefinition(value: "bytes", filter: filter), environment: environment).warnings.isEmpty)
+    }
+
+    /// The warning refuses a new definition, and a stored one retains its meaning.
+    @Test("host bits", arguments: ["ipsource=192.0.2.99/24", "mask:ipsource:24=192.0.2.10/24", "source=192.0.2.1/24"])
+    func hostBits(_ filter: String) throws {
+        #expect(try packet.passes(filter, environment))
+        let warnings = try CompiledFlow(FlowDefinition(value: "bytes", filter: filter), environment: environment)
+            .warnings
+        #expect(warnings.count == 1)
+        #expect(warnings.first?.error.message.contains("without host bits, such as 192.0.2.0/24") == true)
     }
 
     @Test(

@@ -69,7 +69,7 @@ def test_a_follower_forwards_the_codes():
     with clustered(workers=1, coordinators=2, options=["--shards", 8]) as cluster:
         for coordinator in cluster.coordinators:
             wait_until("the leader responds", lambda one=coordinator: one.ask("/incidents/json").status == 200)
-            codes = warning_codes(coordinator.get("/incidents/json?x=1"))
+            codes = warning_codes(coordinator.get("/events/json?x=1"))
             equal("the warning has one code", codes.count({"code": "unknown_parameter", "parameter": "x"}), 1)
             errors = coordinator.ask("/incidents/json?severity=x").headers.get_all("Weir-Error")
             equal("and so has the error", errors, ['{"code":"invalid_parameter","parameter":"severity"}'])

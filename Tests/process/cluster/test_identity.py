@@ -15,7 +15,7 @@ needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not in
 SHARDS = ["--shards", 8]
 PRODUCTION, STAGING = "10.0.0.1", "10.0.0.2"
 COMPLETE = {"Weir-Require": "complete"}
-HISTORY = "/history/metric/ALL/ifinoctets/json?by=agent"
+HISTORY = "/history/metric/ALL/ifinoctets/json"
 polls = itertools.count(1)
 
 

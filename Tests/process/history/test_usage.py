@@ -88,8 +88,20 @@ def test_usage(directory):
             series = server.json(f"/history/metric/ALL/ifinoctets/json?{INTERVAL}&{condition}")["series"]
             equal(condition, (ports(condition), "".join(one["dataSource"] for one in series)), (expected, expected))
         check("a misspelled filter", "did you mean iftype" in usage("iftyp=x").text)
-        for query in ("n=0", "sort=x", "step=1m", "from=0", "ports=", "ports=1", "ports=nobody/1", "sum=2", "port=1"):
+        for query in (
+            "n=0",
+            "sort=x",
+            "step=1m",
+            "from=0",
+            "sum=",
+            "ports=",
+            "ports=1",
+            "ports=nobody/1",
+            "sum=2",
+            "port=1",
+        ):
             equal(query, usage(query).status, 400)
+        equal("too long an interval", server.ask("/history/usage/ALL/json?from=0").status, 400)
 
 
 def test_sum_across_a_restart(directory):

@@ -1,5 +1,5 @@
-// Query parameters that several routes share, including those for Prometheus. An empty value counts as missing: clients insert
-// variables that may not be set yet.
+// Query parameters that several routes share, including those for Prometheus. An empty value counts as missing, unless the
+// route refuses it: clients insert variables that may not be set yet.
 
 package import HTTPRouter
 package import Queries

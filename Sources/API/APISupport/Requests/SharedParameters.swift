@@ -16,7 +16,7 @@ extension Route.Parameter {
         "metrics", "Metrics separated by `,`. Prefix a data source to select only its metric, as in `4.ifinoctets`.",
         example: "ifinoctets,ifoutoctets")
     package static let part = Route.Parameter(
-        "part", "Only this partition of the agents: `3/8` is the third of eight.", example: "1/1")
+        "part", "Only this partition of the agents: `3/8` is the third of eight.", example: "1/1", allowsEmpty: false)
     /// A route that lists it only needs to read `filter`.
     package static let match = Route.Parameter(
         "match", "A filter in the style of tcpdump, which may name hosts and workloads. `filter` must hold too.",
@@ -27,7 +27,8 @@ package enum HistoryParameters {
     package static let group = "History"
     package static let interval = [
         Route.Parameter(
-            "from", "Start: epoch milliseconds, RFC 3339, or relative to now (default: 15 minutes before `to`).",
+            "from",
+            "Start: epoch milliseconds or seconds, RFC 3339, or relative to now (default: 15 minutes before `to`).",
             example: "-15m"),
         Route.Parameter("to", "End, exclusive (default: now).", example: "now"),
     ]

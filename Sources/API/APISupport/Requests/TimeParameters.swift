@@ -1,7 +1,6 @@
 // The interval and the step of a request.
 
 package import HTTPRouter
-internal import ResponseCodes
 package import ShardEngine
 
 extension RouteRequest {
@@ -13,7 +12,8 @@ extension RouteRequest {
         let to = try time("to", now: now) ?? now
         let from = try time("from", now: now) ?? max(0, to - length * 1000)
         guard from < to else {
-            throw HTTPProblem.badRequest("the interval is empty: from (\(from)) must be before to (\(to))")
+            throw HTTPProblem.invalidParameter(
+                "from", "the interval is empty: from (\(from)) must be before to (\(to))")
         }
         return from * 1_000_000..<to * 1_000_000
     }
@@ -42,20 +42,10 @@ extension RouteRequest {
             throw HTTPProblem.invalidParameter(
                 name,
                 """
-                \(name)=\(text): expected epoch milliseconds, an RFC 3339 time such as 2026-01-31T12:00:00Z, or a \
-                relative time such as -15m
+                \(name)=\(text): expected epoch milliseconds or seconds, an RFC 3339 time such as 2026-01-31T12:00:00Z, \
+                or a relative time such as -15m
                 """
             )
-        }
-        // Not an error, because captures may have such times. As seconds, these are the years 1973 to 2286.
-        if Double(text) != nil, (100_000_000..<10_000_000_000).contains(time) {
-            warnings.add(
-                .timeInSeconds,
-                """
-                \(name)=\(text) is a time in 1970: the unit is milliseconds, not seconds; did you mean \
-                \(name)=\(time * 1000)?
-                """,
-                ["parameter": name])
         }
         return time
     }

@@ -14,7 +14,9 @@ internal import Transport
 extension RouteRequest {
     package func labelSelector() throws -> LabelSelector {
         do { return try LabelSelector(labelParameters) } catch {
-            throw HTTPProblem.badRequest("invalid label selector: \(error.message)")
+            // Without an invalid one, they are too many.
+            let invalid = labelParameters.first { (try? LabelSelector([$0])) == nil } ?? labelParameters.last
+            throw HTTPProblem.invalidParameter(invalid?.name ?? "", "invalid label selector: \(error.message)")
         }
     }
 }

@@ -20,7 +20,8 @@ package enum GeoRoute {
                 + "numbers that the ASN database knows.",
             queryParameters: [
                 Route.Parameter(
-                    "asn", "Up to \(numbersMax) AS numbers, separated by `,`; may be repeated.", example: "64496")
+                    "asn", "Up to \(numbersMax) AS numbers, separated by `,`; may be repeated.", example: "64496",
+                    isRepeatable: true)
             ],
             answer: .object, problems: [400: "invalid parameter"]
         ) { request in

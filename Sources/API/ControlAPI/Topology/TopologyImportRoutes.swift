@@ -34,7 +34,8 @@ package enum TopologyImportRoutes {
                     Route.Parameter("format", "One of \(formats); by default it is recognized.", example: "dot"),
                     Route.Parameter("node", "For `lldpctl`: the device that it ran on.", example: "leaf1"),
                     Route.Parameter(
-                        "exclude", "Devices to leave out, separated by `,`; `*` matches any text.", example: "server*"),
+                        "exclude", "Devices to leave out, separated by `,`; `*` matches any text.", example: "server*",
+                        isRepeatable: true),
                     Route.Parameter(
                         "merge", "`true` adds to the current topology instead of replacing it.", example: "true"),
                     Route.Parameter("dryRun", "`true` only returns the result.", example: "true"),
@@ -55,14 +56,9 @@ package enum TopologyImportRoutes {
         }
     }
 
-    /// A mistyped `dryRun` must not replace the topology.
+    /// An empty `dryRun` must not replace the topology.
     private static func flag(_ name: String, of request: RouteRequest) throws -> Bool {
-        guard
-            let text = request.query.last(where: { $0.name.lowercased().filter(\.isLetter) == name.lowercased() })?
-                .value
-        else {
-            return false
-        }
+        guard let text = request.values(name).last else { return false }
         guard ["true", "false"].contains(text) else {
             throw HTTPProblem.invalidParameter(name, "\(name): expected true or false")
         }

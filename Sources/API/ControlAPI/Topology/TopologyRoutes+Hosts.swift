@@ -39,7 +39,7 @@ extension TopologyRoutes {
             .get, "/topology/hosts/{agents}/json", needs: .read, group: Self.group, summary: "List located hosts",
             details: Self.own + "Ordered by MAC address. " + hostDetails, pathParameters: [.agents],
             queryParameters: [
-                Route.Parameter("ifindex", "Filter by ifIndex.", example: "3"),
+                Route.Parameter("ifindex", "Filter by ifIndex.", example: "3", allowsEmpty: false),
                 Route.Parameter("maxHosts", "Maximum number of hosts (default 1000).", example: "100"),
                 Route.Parameter("offset", "Number of hosts to skip.", example: "0"),
                 Route.Parameter("minMac", "Start at this MAC address.", example: "000000000000"),
@@ -56,7 +56,8 @@ extension TopologyRoutes {
             let count = min(Int(try request.number("maxHosts") ?? 1000), HostQuery.hostsMaxMax)
             // A shortened page would look like the last one to a client that pages only by offset.
             guard offset + count <= HostQuery.hostsMaxMax || request.text("minMac") != nil else {
-                throw HTTPProblem.badRequest("offset + maxHosts exceeds \(HostQuery.hostsMaxMax); continue with minMac instead of offset")
+                throw HTTPProblem.invalidParameter(
+                    "offset", "offset + maxHosts exceeds \(HostQuery.hostsMaxMax); continue with minMac instead of offset")
             }
             var query = HostQuery(agents: try await resolver.agents(of: request), ifIndex: ifIndex, hostsMax: offset + count)
             query.lowestMAC = try lowestMAC(of: request)

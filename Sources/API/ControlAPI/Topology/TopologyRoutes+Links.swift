@@ -82,7 +82,7 @@ extension TopologyRoutes {
             var ends = [link.end1, link.end2]
             if let node = request.values("node").last {
                 guard ends.contains(where: { $0.node == node }) else {
-                    throw HTTPProblem.badRequest("the link is not connected to node '\(node)'")
+                    throw HTTPProblem.invalidParameter("node", "the link is not connected to node '\(node)'")
                 }
                 if ends[0].node != node { ends.reverse() }
             }

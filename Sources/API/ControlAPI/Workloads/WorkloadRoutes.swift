@@ -123,7 +123,9 @@ package struct WorkloadRoutes: Sendable {
             .delete, "/workload/{name}/json", needs: .write, group: Self.group, summary: "Delete a workload",
             details: "Weir extension. Its past traffic loses the name too. To end a workload, PUT its `end` instead.",
             pathParameters: [Self.name],
-            queryParameters: [Route.Parameter("start", "Delete only the assignment with this start.")],
+            queryParameters: [
+                Route.Parameter("start", "Delete only the assignment with this start.", allowsEmpty: false)
+            ],
             answer: .nothing, problems: [404: "workload not found", 503: "the store is not available"]
         ) { request in
             let start = try time("start", of: request)
@@ -172,7 +174,7 @@ package struct WorkloadRoutes: Sendable {
             queryParameters: [
                 Route.Parameter(
                     "search", "An IP address, or a part of a name, a host or a label's value; case is ignored."),
-                Route.Parameter("name", "Only the assignments of this workload."),
+                Route.Parameter("name", "Only the assignments of this workload.", allowsEmpty: false),
                 Route.Parameter("from", "Only assignments that end after this time.", example: "-1h"),
                 Route.Parameter("to", "Only assignments that start before this time."),
                 Route.Parameter("limit", "Number of assignments, up to 10000; by default 100."),
@@ -188,7 +190,9 @@ package struct WorkloadRoutes: Sendable {
             let name = request.text("name")
             let from = try time("from", of: request) ?? 0
             let to = try time("to", of: request) ?? .max
-            guard from < to else { throw HTTPProblem.badRequest("the interval is empty: from must be before to") }
+            guard from < to else {
+                throw HTTPProblem.invalidParameter("from", "the interval is empty: from must be before to")
+            }
             let table = try await service.table()
             let matches = request.text("search").map(table.matcher)
             let found = table.listed(isSorted: limit > 0) {
@@ -248,7 +252,8 @@ package struct WorkloadRoutes: Sendable {
                 + "`sharedWith` names up to \(Self.occupantsMax) other workloads on its host.",
             queryParameters: [
                 Route.Parameter(
-                    "address", "Up to 1000 IP addresses, separated by `,`.", example: "10.0.0.1", isRequired: true),
+                    "address", "Up to 1000 IP addresses, separated by `,`.", example: "10.0.0.1", isRequired: true,
+                    isRepeatable: true),
                 Route.Parameter("time", "By default now.", example: "-1h"),
             ],
             answer: .json(

@@ -25,7 +25,9 @@ package struct UsageRoutes: Sendable {
         self.indent = indent
     }
 
-    private static let parameters =
+    /// A variable that is not set must not bill another period, or other ports.
+    private static let parameters: [Route.Parameter] = declaredParameters.map(\.refusingEmpty)
+    private static let declaredParameters: [Route.Parameter] =
         [
             Route.Parameter("n", "Number of ports (default 100, and 10,000 with `part`).", example: "10"),
             Route.Parameter(
@@ -113,12 +115,13 @@ package struct UsageRoutes: Sendable {
         query.listsPeriods = try request.isSet("breakdown")
         let hasSums = query.isSum || request.text(UsageSelection.groupBy.name) != nil
         if query.listsPeriods, hasSums {
-            throw HTTPProblem.badRequest(
-                "breakdown cannot be combined with sum or groupBy; select one value of the label")
+            throw HTTPProblem.invalidParameter(
+                "breakdown", "breakdown cannot be combined with sum or groupBy; select one value of the label")
         }
         if let part = request.text(Route.Parameter.part.name) {
             guard !hasSums else {
-                throw HTTPProblem.badRequest("part cannot be combined with sum or groupBy, whose sums need all agents")
+                throw HTTPProblem.invalidParameter(
+                    "part", "part cannot be combined with sum or groupBy, whose sums need all agents")
             }
             query.agents = try resolver.restrict(query.agents, toPart: part)
             query.count = UsageQuery.countMax
@@ -133,7 +136,7 @@ package struct UsageRoutes: Sendable {
             query.ranking = ranking
         }
         query.filter = try await PortParameters(
-            request: request, traffic: traffic, resolver: resolver, known: Self.parameters, isStrict: true
+            request: request, traffic: traffic, resolver: resolver, known: Self.parameters
         )
         .filter(of: query.agents)
         return query

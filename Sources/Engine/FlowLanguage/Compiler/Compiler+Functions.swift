@@ -210,6 +210,10 @@ extension Compiler {
         // `null` matches absent values.
         if text == "null" { return [text] }
         let spellings = Set(subject.readings.flatMap { $0.spellings(of: text) })
+        let isAddress: Bool = subject.readings.contains(where: \.isAddress) && !subject.readings.contains(.text)
+        if isAddress, let network = AddressPrefix.network(ofMistyped: text) {
+            warn(at: position, reader) { "a prefix without host bits, such as \(network), found \(shownWord(text))" }
+        }
         guard spellings.isEmpty else { return spellings.ordered() }
         warn(at: position, reader) {
             "\(Set(subject.readings.map(\.expected)).ordered().joined(separator: ", or ")), found \(shownWord(text))"

@@ -94,6 +94,13 @@ enum ValueReading: Hashable, Sendable {
         }
     }
 
+    var isAddress: Bool {
+        switch self {
+        case .address, .network: true
+        default: false
+        }
+    }
+
     /// Whether letters in the value are digits or parts of a code, so that patterns ignore their case.
     var ignoresCase: Bool {
         switch self {

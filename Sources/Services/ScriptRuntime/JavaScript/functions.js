@@ -190,8 +190,10 @@
      * has them.
      */
     thresholdTriggered: (name, agent, metric, flowKey) =>
-      read(path('triggered', named(agent), 'json') + query({ thresholdID: named(name), metric, flowKey }), none)
-        .length > 0,
+      read(
+        path('triggered', named(agent), 'json') + query({ thresholdID: named(name), metric: metric || null, flowKey }),
+        none,
+      ).length > 0,
     clearEventHandler: () => weir.setHandler('events'),
 
     // MARK: Turns
