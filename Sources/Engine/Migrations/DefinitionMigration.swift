@@ -22,6 +22,17 @@ package enum DefinitionMigration {
         return .object(object)
     }
 
+    /// Releases up to 0.7 accepted the modes of groups without a global one, and then mitigated nothing. This is only
+    /// for stored settings: new ones are refused.
+    package static func explicitMode(stored settings: JSONValue) -> JSONValue {
+        guard var object = settings.object, object["mode"] ?? .null == .null else { return settings }
+        let modes: [JSONValue] = (object["groups"]?.object?.members ?? []).compactMap { $0.value.object?["mode"] }
+        guard modes.contains(where: { $0 != .null && $0 != .string("watch") }) else { return settings }
+        object = object.without("mode")
+        object.set("mode", .string("watch"))
+        return .object(object)
+    }
+
     /// Releases up to 0.7 stored a `maxRoutes` above 5,000 in `weir:maxRoutes`, with 5,000 as a stand-in.
     package static func neighbor(_ neighbor: JSONValue) -> JSONValue {
         guard var object = neighbor.object, let limit = object[routesMaxMember] else { return neighbor }

@@ -25,6 +25,20 @@ struct MigratedDocumentTests {
         try expectCurrentForm(of: set.document())
     }
 
+    @Test("a group's mode that had no effect has none after the upgrade")
+    func groupModeWithoutGlobalMode() throws {
+        let text: [UInt8] = Array(
+            #"{"protection":{"groups":{"a":{"prefixes":["192.0.2.0/24"],"mode":"automatic"}}}}"#.utf8)
+        let document = try DefinitionDocument(text: text, sizeMax: text.count)
+        var set = DefinitionSet.empty
+        #expect(set.restore(document, reservedMetricNames: []).isEmpty)
+        let expected: JSONValue = json("{groups:{a:{prefixes:['192.0.2.0/24'],mode:'automatic'}},mode:'watch'}")
+        #expect(set.document().object?["protection"] == expected)
+        #expect(throws: DefinitionError.self) {
+            try DefinitionSet.empty.applying(defineFile: document, reservedMetricNames: [])
+        }
+    }
+
     @Test func defineFile() throws {
         let document = try DefinitionDocument(text: stored, sizeMax: stored.count)
         try expectCurrentForm(

@@ -17,6 +17,16 @@ struct ProtectionDefinitionTests {
         #expect(throws: DefinitionError.self) { try definition(#"{\#(members)"blackhole-no"}"#) }
     }
 
+    @Test(arguments: ["ask", "automatic"])
+    func groupModeNeedsGlobalMode(mode: String) throws {
+        let groups: String = "groups:{web:{prefixes:['192.0.2.0/24'],mode:'\(mode)'}}"
+        let error: DefinitionError? = #expect(throws: DefinitionError.self) { try definition("{\(groups)}") }
+        #expect(error?.place == "mode" && error?.description.contains("add a top-level") == true)
+        #expect(try definition("{\(groups),mode:'ask'}").mayMitigate)
+        // The form after an emergency stop.
+        #expect(try !definition("{\(groups),mode:'watch'}").mayMitigate)
+    }
+
     @Test func everyMember() throws {
         let text = """
             {"groups":{"web":{"prefixes":["192.0.2.0/25"],"mode":"automatic","actions":"limit,discard","limits":{"udp":{"packets":5000}}}},\

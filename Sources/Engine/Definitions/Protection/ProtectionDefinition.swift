@@ -43,6 +43,7 @@ package struct ProtectionDefinition: DefinitionValue {
         var policy = Policy()
         policy.groups = try ProtectionDefinition.groups(members, &warnings)
         policy.mode = try members.choice("mode") ?? policy.mode
+        if members.value("mode") == nil { try ProtectionDefinition.rejectModes(of: policy.groups) }
         policy.actions = try members.actions("actions") ?? policy.actions
         policy.patience = try members.amount("patience", in: 1...3600) ?? policy.patience
         let thresholds = try ProtectionDefinition.thresholdsMember(members)
@@ -76,6 +77,16 @@ package struct ProtectionDefinition: DefinitionValue {
         self.policy = policy
         object = json.object ?? JSONObject()
         try checkMitigations(&warnings)
+    }
+
+    /// Without a global mode, `watch` applies and overrides those of groups.
+    private static func rejectModes(of groups: [Policy.Group]) throws(DefinitionError) {
+        guard let group = groups.first(where: { $0.mode ?? .watch != .watch }), let mode = group.mode else { return }
+        let message: String = """
+            missing, so the mode \(mode.rawValue) of the group \(shown(group.name)) would have no effect; add a \
+            top-level "mode":"ask" or "automatic", and give "mode":"watch" to the groups that should only alert
+            """
+        throw DefinitionError(.missing, at: "mode", message)
     }
 
     /// `thresholds` is an alias of `limits`.
