@@ -338,9 +338,10 @@ let package = Package(
         module(
             "Services/ProtectionService",
             [
-                "ActiveDefinitions", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Bytes", "Clocks", "Definitions", "EventLogs",
-                "FloodSampling", "FlowLanguage", "History", "JSON", "MetricCatalogue", "NetworkTopology", "Notifications", "Packets",
-                "Protection", "Queries", "QueryDistribution", "QueryScope", "SFlow", "ShardEngine", "Supervision", "Timestamps", logging,
+                "ActiveDefinitions", "AgentRecords", "Alerts", "BGP", "BGPSpeaker", "Bytes", "Clocks", "CountingAnalysis", "Definitions",
+                "EventLogs", "FloodSampling", "FlowLanguage", "History", "JSON", "MetricCatalogue", "Monitors", "NetworkTopology",
+                "Notifications", "PacketCounting", "Packets", "Protection", "Queries", "QueryDistribution", "QueryScope", "SFlow",
+                "ShardEngine", "Supervision", "Timestamps", logging,
             ], common + requests),
         module(
             "Services/Notifications",

@@ -3,6 +3,7 @@
 package import ActiveDefinitions
 package import BGPSpeaker
 package import EventLogs
+package import Monitors
 package import QueryDistribution
 package import ShardEngine
 
@@ -10,6 +11,7 @@ extension Protector {
     package struct Dependencies: Sendable {
         let queries: QueryCoordinator
         let definitions: DefinitionService
+        let counting: CountingMonitor
         let events: EventLog
         let logEvents: @Sendable ([ThresholdEvent]) async -> Void
         /// Number of datagrams received so far.
@@ -25,7 +27,7 @@ extension Protector {
         let mitigationObstacle: @Sendable () -> String?
 
         package init(
-            queries: QueryCoordinator, definitions: DefinitionService, events: EventLog,
+            queries: QueryCoordinator, definitions: DefinitionService, counting: CountingMonitor, events: EventLog,
             logEvents: @escaping @Sendable ([ThresholdEvent]) async -> Void,
             datagrams: @escaping @Sendable () -> UInt64,
             prefixes: [String],
@@ -34,6 +36,7 @@ extension Protector {
         ) {
             self.queries = queries
             self.definitions = definitions
+            self.counting = counting
             self.events = events
             self.logEvents = logEvents
             self.datagrams = datagrams

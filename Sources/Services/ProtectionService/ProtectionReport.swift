@@ -79,7 +79,7 @@ package struct ProtectionReport: Sendable {
     package fileprivate(set) var isDetecting = false
     /// Why detection may miss an attack.
     package fileprivate(set) var blindSpot: String?
-    /// Whether the rates at several agents should be added, but no topology says which.
+    /// Whether the rates at several agents should be added, but neither a topology nor the history says which.
     package fileprivate(set) var lacksTopology = false
 }
 
@@ -105,7 +105,8 @@ extension Protector {
             }
             report.past = detector.past.reversed()
             report.begunCounts = detector.begunCounts
-            let needsTopology = detector.policy.aggregation == .edge && detector.hasSeveralAgents
+            let addsAgents: Bool = detector.policy.aggregation == .edge && detector.hasSeveralAgents
+            let needsTopology: Bool = addsAgents && entryPortSearch.isHistoryDisabled
             report.lacksTopology = needsTopology && dependencies.definitions.active.topology.isEmpty
             report.tunnels = detector.tunnels
             report.stale = staleRoutes.current

@@ -2,9 +2,11 @@
 // detector, polled as the live ones are; nothing is notified or advertised.
 
 internal import Bytes
+package import CountingAnalysis
 internal import FloodSampling
 package import History
 package import NetworkTopology
+internal import PacketCounting
 package import Protection
 internal import ShardEngine
 
@@ -36,15 +38,29 @@ package struct ProtectionTrial {
     private static let silenceMax: Int64 = 60_000_000_000
     /// The largest downsampling that a shard's weights can express.
     private static let weightMax = 64
+    /// The entry ports are inferred for at most about so many parts of the interval.
+    private static let inferencesMax: Int64 = 12
 
+    /// - Parameter entryPorts: infers them from the history of a time.
     package static func run(
-        _ policy: Policy, topology: Topology, tunnels: EstablishedTunnels, over pages: DatagramPages
+        _ policy: Policy, topology: Topology, tunnels: EstablishedTunnels, over pages: DatagramPages,
+        in interval: Range<Int64>, entryPorts: (Range<Int64>) async throws -> EntryPorts
     ) async throws -> ProtectionTrial {
         var trial = ProtectionTrial(policy, topology)
+        let length: Int64 = max(CountingTimeline.epoch, Int64(interval.count) / inferencesMax)
+        var ports: EntryPorts = EntryPorts()
+        var inferredUntil: Int64 = 0
         trial.detector.restore(tunnels: tunnels)
         while let page = try await pages.next() {
             for (number, datagram) in page.enumerated() {
                 trial.add(datagram)
+                if trial.detector.takeEntryPortRequest() {
+                    if datagram.arrival >= inferredUntil {
+                        inferredUntil = datagram.arrival + length
+                        ports = try await entryPorts(max(0, datagram.arrival - CountingTimeline.epoch)..<inferredUntil)
+                    }
+                    trial.detector.use(entryPorts: ports.all, parallel: ports.parallel)
+                }
                 // Other requests share this thread.
                 if number % 64 == 0 { await Task.yield() }
             }

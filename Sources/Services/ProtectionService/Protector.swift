@@ -55,7 +55,8 @@ package actor Protector {
     private var links = Links()
     private var baselinePersistence = BaselinePersistence()
     /// Whether a replay waits for the polls.
-    private var playsCapture = false
+    private(set) var playsCapture = false
+    var entryPortSearch: EntryPortSearch = EntryPortSearch()
 
     /// Changes in different lanes do not wait for one another.
     enum Lane { case mitigations, state }
@@ -122,6 +123,7 @@ package actor Protector {
         dependencies.notifier.report(detector.attacks, isComplete: isComplete, entry: entry)
         await announce(detector.mitigations)
         await checkDelivery(at: now)
+        await searchEntryPorts(for: detector, at: instant)
         guard hasPassed(1, since: lastHousekeeping, at: now) || now < lastHousekeeping else { return }
         lastHousekeeping = now
         await readLinks(at: instant)

@@ -45,15 +45,13 @@ def test_missing_and_partial_topology(directory):
     links = {a + b: {"node1": a, "port1": "swp2", "node2": b, "port2": "swp1"} for a, b in ("ab", "bc")}
     nodes = {name: {"agent": agent} for name, agent in network.agents.items()}
     paths = ["/history/flows/ALL/json?aggMode=edge", "/activeflows/ALL/all/json?aggMode=edge"]
-    with replayed(network.write(directory / "chain.pcap"), "--protect", "10.2.0.0/24") as server:
-        check("DDoS thresholds apply to each agent", server.json("/protection/attacks/json")["perAgent"])
+    with replayed(network.write(directory / "chain.pcap")) as server:
         server.ask("/flow/all/json", "PUT", body='{"value":"bytes"}')
         server.ask("/topology/json", "PUT", body=json.dumps({"nodes": nodes, "links": {"ab": links["ab"]}}))
         for path in paths:
             wait_warning(server, path, "topology is partial")
         server.ask("/topology/json", "PUT", body=json.dumps({"nodes": nodes, "links": links}))
         equal("a complete topology", [path for path in paths if "topology" in warning(server, path)], [])
-        check("also for DDoS detection", "perAgent" not in server.json("/protection/attacks/json"))
 
 
 def test_shared_host(directory):

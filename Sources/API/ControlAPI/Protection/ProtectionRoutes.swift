@@ -57,8 +57,9 @@ package enum ProtectionRoutes {
                 `actions` is the history of the mitigation. `stale` lists withdrawn mitigations that routers may still \
                 apply, and until when. `error` is the 95 % sampling error of a rate, and an attack's `warning` says \
                 what the samples cannot show about its mitigation. `perAgent` is true if thresholds apply to each of \
-                several agents separately, because there is no topology. `atLeast` is true if an attack is so new \
-                that its rates may be much higher. If a page omits attacks, `count` and `pastCount` are their totals. \
+                several agents separately, because there is no topology and the history is disabled. `atLeast` is \
+                true if an attack is so new that its rates may be much higher. \
+                If a page omits attacks, `count` and `pastCount` are their totals. \
                 `tunnels` are those that mitigations spare, with the `state` `declared`, `established` or \
                 `provisional`. An attack inside one has it as `tunnel`, and a `warning` that routers cannot match it.
                 """,

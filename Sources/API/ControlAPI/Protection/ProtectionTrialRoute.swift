@@ -45,10 +45,12 @@ package enum ProtectionTrialRoute {
                     #"the settings protect no prefix: add one, as in {"groups":{"web":{"prefixes":["192.0.2.0/24"]}}}"#)
             }
             return try await readingHistory {
-                let pages = try await traffic.reader(for: request).history.datagrams(
+                let reader: TrafficReader = traffic.reader(for: request)
+                let pages = try await reader.history.datagrams(
                     of: .all, in: interval, needsPayload: false, bytesMax: isExact ? nil : trialBytesMax)
                 let trial = try await ProtectionTrial.run(
-                    policy, topology: set.topology, tunnels: set.protectionState.tunnels, over: pages)
+                    policy, topology: set.topology, tunnels: set.protectionState.tunnels, over: pages, in: interval
+                ) { try await reader.entryPorts(in: $0) }
                 let oneIn = await pages.oneIn
                 let gaps = await pages.gaps
                 return .json(indent: indent) { json in

@@ -10,6 +10,7 @@ package import Wire
 /// What an inference does besides finding the rules.
 package struct InferenceOptions: Sendable {
     package var needsRoles = false
+    package var needsEntryPorts: Bool = false
     /// The ports that `InferredRules.uplinks` describes.
     package var unsampledPorts: [IPAddress: Set<UInt32>] = [:]
     /// The rules of an earlier inference. They are the result if they still fit.
@@ -23,6 +24,8 @@ package struct InferredRules: Sendable {
     package var periods: [CountingPeriod]
     package var roles: RoleSurvey?
     package let uplinks: UplinkEvidence
+    /// Empty unless the options ask for them.
+    package var entryPorts: EntryPorts = EntryPorts()
 }
 
 extension HistoryCoordinator {
@@ -67,6 +70,7 @@ struct InferenceRequest: HistoryRequest {
         let uplinks = UplinkEvidence(evidence, collected.slots, ports: options.unsampledPorts)
         var result = InferredRules(periods: phases.periods, uplinks: uplinks)
         if options.needsRoles { result.roles = RoleSurvey(evidence, phases.overall, lostShare: collected.lostShare) }
+        if options.needsEntryPorts { result.entryPorts = EntryPorts(evidence, phases.overall, known) }
         guard let previous = options.previousRules, phases.periods.count == 1 else { return result }
         if previous.agree(with: phases.periods[0].rules, on: evidence) {
             result.periods = [CountingPeriod(window, previous)]
@@ -79,6 +83,7 @@ struct InferenceRequest: HistoryRequest {
         writer.write(window.upperBound)
         writer.write(known)
         writer.write(options.needsRoles)
+        writer.write(options.needsEntryPorts)
         writer.write(options.unsampledPorts.mapValues { $0.ordered() })
         writer.write(options.previousRules)
         collected.encode(into: &writer)
@@ -91,6 +96,7 @@ struct InferenceRequest: HistoryRequest {
         window = start..<end
         known = try reader.value()
         options.needsRoles = try reader.value()
+        options.needsEntryPorts = try reader.value()
         options.unsampledPorts = try reader.value([IPAddress: [UInt32]].self).mapValues(Set.init)
         options.previousRules = try reader.value(CountingRules?.self)
         collected = try CollectedEvidence(from: &reader)
@@ -102,11 +108,13 @@ extension InferredRules: WireCodable {
         writer.write(periods)
         writer.write(roles)
         writer.write(uplinks)
+        writer.write(entryPorts)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         periods = try reader.value()
         roles = try reader.value(RoleSurvey?.self)
         uplinks = try reader.value()
+        entryPorts = try reader.value()
     }
 }

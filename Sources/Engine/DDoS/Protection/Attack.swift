@@ -95,6 +95,8 @@ package struct Attack: Sendable {
     package internal(set) var tunnel: Tunnel?
     /// Whether only the inner headers of learned tunnels prove it. A patient attacker can forge such a tunnel.
     var isUnverified = false
+    /// Whether only a sum over inferred entry ports proves it. A wrong inference must not trigger a mitigation.
+    var isInferred: Bool = false
     /// For an attack on an endpoint: the tunnel whose outer addresses most of it has.
     var resembledTunnel: Tunnel?
     /// For a flood of tunnel packets: whether it has too many outer sources to be a real tunnel.
@@ -109,7 +111,7 @@ package struct Attack: Sendable {
     /// What limits its mitigation, for the operator.
     package var warning: String? {
         let suspended: String? = suspension.map { "automatic mitigation is suspended, so it needs approval: \($0)" }
-        let warnings: [String] = [tunnelWarning, suspended].compactMap(\.self)
+        let warnings: [String] = [tunnelWarning, inferenceWarning, suspended].compactMap(\.self)
         return warnings.isEmpty ? nil : warnings.joined(separator: "; ")
     }
 

@@ -53,7 +53,7 @@ extension Detector {
         return configured.learned(from: usual, factor: factor, floor: policy.floor)
     }
 
-    private func isLearned(_ group: Policy.Group) -> Bool {
+    func isLearned(_ group: Policy.Group) -> Bool {
         policy.learningFactor(of: group) != nil && expectations.groups.contains(group.name)
     }
 

@@ -181,7 +181,7 @@ extension Detector {
         }
     }
 
-    private func recentExcess(of series: Series, _ track: Track) -> Double {
+    func recentExcess(of series: Series, _ track: Track) -> Double {
         track.thresholds.excess(of: series.history.rate(from: second - 2, until: now - phase))
     }
 

@@ -49,7 +49,7 @@ extension Detector.SampleHashes {
 
 extension Track {
     /// About the part of the object that every sample reads.
-    fileprivate static var countedBytes: Int { 192 }
+    fileprivate static var countedBytes: Int { 384 }
 
     @inline(always)
     fileprivate func prefetchSeries(_ hash: Int) { series.find(hash)?.prefetch(byteCount: Series.countedBytes) }

@@ -52,6 +52,10 @@ package final class Detector {
     var tunnelTable = TunnelTable()
     /// While a sample is counted by its inner header: its tunnel.
     var innerTunnel: Tunnel?
+    var entries: EntryState = EntryState()
+    /// While a sample is counted: its input port, if packets enter there.
+    var currentEntry: Entry?
+    var pass: Pass = .first
     var cleanups = 0, lastCleanup = -Double.infinity
     /// At least the number of series in all tracks.
     var seriesCount = 0
@@ -98,10 +102,8 @@ package final class Detector {
         if !isComplete || elapsed > Detector.stall || now - lastDatagram > Detector.silence.outage { skip(elapsed) }
         noteAgents(of: samples)
         learnTunnels(from: samples)
-        forEachPrefetched(samples) { sample, hashes in
-            let mayBeTunneled = sample.payload != nil || sample.packet.kind == .fragment
-            if mayBeTunneled { countByTunnel(sample, hashes) } else { count(sample, hashes) }
-        }
+        updateEntries(before: samples)
+        count(samples)
         let events = advance(
             canEnd: isComplete && now - lastDatagram < Detector.silence.pause, isNewSecond: isNewSecond)
         if isNewSecond {
@@ -115,143 +117,6 @@ package final class Detector {
         guard let agent = lastAgent ?? samples.first?.agent else { return }
         if samples.contains(where: { $0.agent != agent }) { lastAgentChange = now }
         lastAgent = samples.last?.agent ?? agent
-    }
-
-    // MARK: Counting
-
-    func count(_ sample: FloodSample, _ hashes: SampleHashes) {
-        let packet = sample.packet
-        guard !uncounted.contains(packet.source) else { return }
-        guard protected.contains(packet.destination) else {
-            guard policy.outgoingFactor > 0, !packet.kind.isBulk, !uncounted.contains(packet.destination),
-                let track = track(AttackKey(AddressPrefix(host: packet.source), packet.kind, .outgoing))
-            else { return }
-            return count(sample, hashes, in: track, isExplained: false, isCovered: false)
-        }
-        guard var host = track(AttackKey(AddressPrefix(host: packet.destination), packet.kind), hash: hashes.host)
-        else { return }
-        if packet.kind == .rst || packet.kind == .pshAck, countsAsTCP(host),
-            let tcp = track(AttackKey(host.key.target, .tcp))
-        {
-            host = tcp
-        }
-        let enclosing = host.enclosing ?? link(host)
-        // The narrowest attack explains a sample, so that an attack on one host is none on its prefix. The widest one
-        // covers those inside it.
-        let covering = enclosing.lastIndex { $0.isAttacked && $0.attack?.coversTarget == true } ?? -1
-        count(sample, hashes, in: host, isExplained: false, isCovered: covering >= 0)
-        if covering >= 0, host.proven?.time == now { enclosing[covering].provenHosts[packet.destination] = now }
-        var isExplained = explainsSample(host)
-        for (level, track) in enclosing.enumerated() {
-            count(sample, hashes, in: track, isExplained: isExplained, isCovered: covering > level)
-            isExplained = isExplained || explainsSample(track)
-        }
-        if let total = host.total {
-            let isConfirmed = host.isAttacked && host.attack?.confirmed != nil && !wouldHideSample(host)
-            count(sample, hashes, in: total, isExplained: isConfirmed || covering >= 0, isCovered: false)
-        }
-    }
-
-    private func explainsSample(_ track: Track) -> Bool {
-        track.isAttacked && track.attack?.explainsItsTraffic == true && !wouldHideSample(track)
-    }
-
-    /// An attack that may be forged is not mitigated, so traffic outside learned tunnels must count for wider targets.
-    private func wouldHideSample(_ track: Track) -> Bool {
-        track.attack?.isUnverified == true && track.attack?.decision == Attack.Decision.none && header != .learnedInner
-    }
-
-    /// Thresholds that are configured for `tcp` include resets and PSH-ACK segments, unless those have their own.
-    private func countsAsTCP(_ host: Track) -> Bool {
-        let group = policy.groups[host.group]
-        return policy.configuredThresholds(of: .tcp, in: group) != nil
-            && policy.configuredThresholds(of: host.key.kind, in: group) == nil
-    }
-
-    private func count(
-        _ sample: FloodSample, _ hashes: SampleHashes, in track: Track, isExplained: Bool, isCovered: Bool
-    ) {
-        let time = Double(sample.time) / 1e9
-        guard !track.thresholds.isEmpty || track.isAttacked else { return }
-        let known = track.series.count
-        let header = header
-        let vantage = Track.Vantage(.agent(sample.agent, sample.viewpoint), header)
-        let series = track.series(at: vantage, hash: hashes.vantage, time: time, spares: &spareSeries)
-        var proven = count(sample, at: time, series, of: track, isExplained)
-        if case .undirectedPort = sample.viewpoint {
-            var half = sample
-            half.packets /= 2
-            let allPorts = Track.Vantage(.undirected(sample.agent), header)
-            let undirected = track.series(at: allPorts, time: time, spares: &spareSeries)
-            proven = count(half, at: time, undirected, of: track, isExplained) ?? proven
-        }
-        if policy.aggregation == .sum ? sample.viewpoint != .egress : policy.aggregation == .edge && sample.isEdge {
-            let network = track.series(at: Track.Vantage(.network, header), time: time, spares: &spareSeries)
-            proven = count(sample, at: time, network, of: track, isExplained) ?? proven
-        }
-        seriesCount += track.series.count - known
-        if let proven {
-            if now - (track.proven?.time ?? 0) > Detector.provenSeconds { track.provenSince = now }
-            track.proven = (now, proven)
-            if header != .learnedInner { track.lastVerified = now }
-            if track.isAttacked { track.attack?.recordProof(of: proven) }
-            // The sum of several floods is proven before each of them, and its only mitigation may be a blackhole: they
-            // get a head start.
-            let isDue = track.key.kind != .total || hasPassed(1, since: track.provenSince, at: now)
-            if track.attack?.confirmed == nil, !isCovered, isDue { begin(track, estimate: proven, at: time) }
-            if track.isAttacked { recordOrigin(of: track) }
-            if track.isAttacked, track.attack?.isReported == false {
-                resetEvidence(around: track, from: sample.packet.destination)
-            }
-        }
-        if track.isAttacked, !isExplained { track.profile.add(sample) }
-    }
-
-    /// - Returns: the rate, if this sample completes the proof that it is above the thresholds.
-    private func count(_ sample: FloodSample, at time: Double, _ series: Series, of track: Track, _ isExplained: Bool)
-        -> RateEstimate?
-    {
-        let thresholds = track.thresholds
-        let isNewSource = thresholds.sources != nil && series.isNew(sample.packet.source, at: time - phase)
-        let amount = Load(
-            packets: sample.packets, bits: 8 * sample.packets * Double(sample.packet.bytes),
-            sources: isNewSource ? 1 : 0)
-        series.lastSample = now
-        guard !isExplained else { return nil }
-        series.history.add(amount, at: time - phase)
-        guard track.remainingHosts.isEmpty || !track.remainingHosts.contains(sample.packet.destination) else {
-            return nil
-        }
-        if track.isAttacked { series.onset?.add(amount, at: time) }
-        let onset = series.excess.add(amount, datagram: sample.datagram, at: time, thresholds)
-        let proven = onset.map { $0.estimate(at: $0.latest) }
-        if let onset {
-            if series.onset == nil || !track.isAttacked { series.onset = onset }
-            series.isWitness = true
-            series.calm.restart(at: time)
-        }
-        guard track.isAttacked, let level = track.attack?.endLevel else { return proven }
-        series.calm.add(amount, at: time, thresholds, level: level)
-        if sample.isDiscarded { track.attack?.hasDiscardedSamples = true }
-        // Routers need a moment to install a rule.
-        let isMatched = track.attack?.focus.matches(sample.packet) == true
-        if let since = track.attack?.escalation.since, isMatched, !sample.isDiscarded,
-            time >= since + min(1, policy.patience / 2)
-        {
-            series.mitigation.passed += amount
-            if series.mitigation.passing.add(amount, datagram: sample.datagram, at: time, thresholds) != nil {
-                series.mitigation.lastPassing = now
-            }
-        }
-        if !isMatched, let share = track.attack?.leakShare,
-            series.mitigation.leak.add(amount, datagram: sample.datagram, at: time, thresholds.scaled(by: share)) != nil
-        {
-            track.attack?.focus = Focus()
-            track.attack?.isWidened = true
-            restartTimeout(of: track)
-            cachedPlan = nil
-        }
-        return proven
     }
 
     /// Whether further attacks are ignored.
@@ -277,6 +142,7 @@ package final class Detector {
         }
         track.attack?.confirmed = now
         track.attack?.isUnverified = now - track.lastVerified >= Detector.provenSeconds
+        track.attack?.isInferred = now - track.lastCertain >= Detector.provenSeconds
         cachedPlan = nil
     }
 
@@ -289,7 +155,7 @@ package final class Detector {
     }
 
     /// What wider targets have counted so far includes the new attack.
-    private func resetEvidence(around track: Track, from destination: IPAddress) {
+    func resetEvidence(around track: Track, from destination: IPAddress) {
         guard track.key.scope == .target, let host = tracks[AttackKey(AddressPrefix(host: destination), track.key.kind)]
         else { return }
         let wider = (host.enclosing ?? []).filter {

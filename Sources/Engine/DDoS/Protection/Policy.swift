@@ -28,7 +28,7 @@ package struct Policy: Hashable, Sendable {
         case max
         /// All agents together.
         case sum
-        /// All edge ports of the topology together, or the largest agent if that is more.
+        /// The edge ports of the topology or the inferred entry ports together, or the largest agent if that is more.
         case edge
     }
 

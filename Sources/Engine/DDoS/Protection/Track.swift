@@ -27,6 +27,17 @@ final class Track {
         case undirected(IPAddress)
         /// All edge ports of the topology together.
         case network
+        /// All ports at which the counting rules say that packets enter.
+        case entryPorts
+        /// Some of these that certainly share no packets.
+        case parallelPorts(Int)
+
+        var isAtEntryPorts: Bool {
+            switch self {
+            case .entryPorts, .parallelPorts: true
+            case .agent, .undirected, .network: false
+            }
+        }
     }
 
     let key: AttackKey
@@ -45,6 +56,8 @@ final class Track {
     private(set) var isAttacked = false
     /// During an attack on a prefix: the hosts inside it whose traffic does not prolong it.
     var remainingHosts: Set<IPAddress> = []
+    /// Of the samples of all agents together, however often they count a packet.
+    var sum: ExcessEvidence = ExcessEvidence()
     // Samples read the properties up to here.
     /// An attack is larger than all the rest, so tracks share this array until they change it.
     private var attackStorage = Track.noAttack
@@ -56,6 +69,10 @@ final class Track {
     var provenSince = 0.0
     /// When an excess was last proven by other samples than those inside a learned tunnel.
     var lastVerified = -Double.infinity
+    /// When an excess was last proven without relying on an inference.
+    var lastCertain: Double = -Double.infinity
+    /// When `sum` was last near the thresholds.
+    var lastSuspicion: Double = -Double.infinity
     /// During an attack on a prefix: when hosts inside it last exceeded their own thresholds.
     var provenHosts: [IPAddress: Double] = [:]
 

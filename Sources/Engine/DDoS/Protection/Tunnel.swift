@@ -66,8 +66,8 @@ extension Attack {
     /// Keeps a warning short enough for syslog.
     private static let namedTunnelsMax = 4
 
-    /// Whether forged packets could have caused it, or its mitigation could cut off a tunnel.
-    var isDoubtful: Bool { isUnverified || tunnelRisk != nil }
+    /// Whether forged packets or a wrong inference could have caused it, or its mitigation could cut off a tunnel.
+    var isDoubtful: Bool { isUnverified || isInferred || tunnelRisk != nil }
 
     /// What tunnels mean for the mitigation, in every mode.
     package var tunnelWarning: String? {

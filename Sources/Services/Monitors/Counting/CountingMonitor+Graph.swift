@@ -10,12 +10,15 @@ internal import QueryDistribution
 internal import QueryScope
 
 extension CountingMonitor {
-    package nonisolated func knownPorts(in scope: CountingScope, during window: Range<Int64>) async -> KnownPorts {
+    /// - Parameter updatesGraph: whether to wait for a poll of the shards, as a request does.
+    package nonisolated func knownPorts(
+        in scope: CountingScope, during window: Range<Int64>, updatesGraph: Bool = true
+    ) async -> KnownPorts {
         var known = KnownPorts()
         known.isSubset = scope != .network
         // The other end of a link counts its packets only if all its ports are selected.
         guard scope.source == nil, scope.agents.selectsAllSources else { return known }
-        let report = await fabric.current(reportingTo: nil)
+        let report = updatesGraph ? await fabric.current(reportingTo: nil) : await fabric.report
         let graph = report.survey(during: window).graph
         let stored = report.liveness.inventory
         func isSelected(_ agent: IPAddress) -> Bool { scope.agents.selects(agent, in: stored) }

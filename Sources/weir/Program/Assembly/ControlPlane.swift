@@ -147,7 +147,8 @@ struct ControlPlane: Sendable {
         let attacks = AttackNotifier(notifier, receivers: notifications.receivers, template: notifications.template)
         protector = Protector(
             Protector.Dependencies(
-                queries: queries, definitions: definitions, events: node.events, logEvents: node.logEvents,
+                queries: queries, definitions: definitions, counting: model.counting, events: node.events,
+                logEvents: node.logEvents,
                 datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect, notifier: attacks,
                 speaker: node.speaker,
                 followerLosses: node.followerLosses,

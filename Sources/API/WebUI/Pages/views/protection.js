@@ -263,7 +263,7 @@ function showFigures(current) {
 function showWarnings({ warning, perAgent, stale }) {
   const texts = [
     warning && `Detection is partial: ${warning}.`,
-    perAgent && 'There is no topology, so an attack that is spread over several agents is underestimated or missed.',
+    perAgent && 'Without a topology or the history, an attack that is spread over several agents can be missed.',
     ...stale.slice(0, listedMax).map((one) =>
       `${one.neighbors.join(', ')} may apply ${one.name} until ${dateTime(one.until)}: ${one.reason}.`
     ),

@@ -1,0 +1,109 @@
+"""Floods that several routers sample, without a topology: each packet counts once."""
+
+import json
+import random
+import socket
+import struct
+
+import pytest
+from weirtest import check, equal, wait_until
+from weirtest.clusters import clustered
+from weirtest.switches import Network, mac, replayed
+
+from .support import SERVER, ever_seen, ongoing, policy, report
+
+pytestmark = pytest.mark.timeout(120)
+
+THRESHOLD = 20_000
+ATTACK = "ntp_192.0.2.7"
+BORDERS = "abcd"
+# A path has, for each hop, the switch, its input port and the number of routers before it.
+ONE_ROUTER = [[("a", 1, 0)]]
+PARALLEL = [[(name, 1, 0)] for name in BORDERS]
+WITH_CORE = [[(name, 1, 0), (f"core{number % 2}", 1 + number, 1)] for number, name in enumerate(BORDERS)]
+SERIES = [[(name, 1, number) for number, name in enumerate(BORDERS)]]
+# Each provider is further from the sources.
+PROVIDERS = [[(name, 1, number)] for number, name in enumerate(BORDERS)]
+TTLS = {
+    "equal": lambda draw: 56,
+    "varied": lambda draw: draw.choice([64, 128, 255]) - round(draw.gauss(14, 3)),
+    "random": lambda draw: draw.randrange(20, 250),
+}
+
+
+def udp(macs, ttl, source, destination, ports):
+    ip = struct.pack(">BBHHHBBH4s4s", 0x45, 0, 1000, 0, 0, ttl, 17, 0, source, destination)
+    return mac(macs[1]) + mac(macs[0]) + b"\x08\x00" + ip + struct.pack(">4H", *ports, 980, 0)
+
+
+def flood(paths, factor, ttls="equal", times=(2, 12), is_two_way=False):
+    """NTP from spoofed sources, at a multiple of the threshold. Every hop samples independently."""
+    draw, network, victim = random.Random(1), Network(), socket.inet_aton("192.0.2.7")
+    hops = [hop for path in paths for hop in path]
+    for seconds in range(20):
+        network.switches(*dict.fromkeys(name for name, _, _ in hops), seconds=seconds)
+    for number, (name, port, routers) in enumerate(hops):
+        seconds = times[0]
+        while (seconds := seconds + draw.expovariate(factor * THRESHOLD / len(paths) / 1000)) < times[1]:
+            remote = struct.pack(">I", 0x6440_0000 + draw.getrandbits(22))
+            header = udp((100 + number, number), TTLS[ttls](draw) - routers, remote, victim, (123, 5000))
+            network.receive(name, port, header, output=6, times=[seconds])
+            if is_two_way:
+                header = udp((200 + number, 300 + number), 63, victim, remote, (5000, 443))
+                network.receive(name, 6, header, output=port, times=[seconds - times[0]])
+    return network
+
+
+def options(directory, network, **settings):
+    define = directory / "define.json"
+    define.write_text(json.dumps({"protection": policy(**{"hold": 60, **settings})}))
+    return network.write(directory / "flood.pcap"), "--define", define
+
+
+def check_total(attack):
+    check("the rate is the total", 2.5 < attack["peak"]["packets"] / THRESHOLD < 3.7, attack["peak"])
+
+
+def test_four_routers_are_like_one(directory):
+    with replayed(*options(directory, flood(ONE_ROUTER, 3), hold=3)) as server:
+        [alone] = report(server)["past"]
+    with replayed(*options(directory, flood(PARALLEL, 3), hold=3)) as server:
+        [attack] = report(server)["past"]
+        [tried] = server.ask("/history/protection/json?from=-1m", "POST").json["attacks"]
+    check_total(attack)
+    check_total(tried)
+    equal("it is mitigated", [step["action"] for step in attack["actions"]], ["discard", "none"])
+    # The two captures have other samples.
+    check("as early", attack["began"] < alone["began"] + 500, (attack["began"], alone["began"]))
+    check("as long", abs(attack["ended"] - alone["ended"]) < 1000, (attack["ended"], alone["ended"]))
+
+
+def test_core_is_not_added(directory):
+    with replayed(*options(directory, flood(WITH_CORE, 3))) as server:
+        check_total(ongoing(server)[ATTACK])
+
+
+@pytest.mark.parametrize("ttls", TTLS)
+def test_routers_in_series(directory, ttls):
+    with replayed(*options(directory, flood(SERIES, 0.75, ttls, times=(2, 20)))) as server:
+        equal("no attack", ever_seen(server), [])
+
+
+def test_inferred_total_needs_approval(directory):
+    with replayed(*options(directory, flood(PROVIDERS, 3, is_two_way=True))) as server:
+        attack = ongoing(server)[ATTACK]
+    check_total(attack)
+    equal("it waits", (attack["needsApproval"], attack["actions"]), (True, []))
+
+
+def test_without_history(directory):
+    with replayed(*options(directory, flood(PARALLEL, 3)), "--history-memory", "0") as server:
+        equal("the limit is reported", (ever_seen(server), report(server)["perAgent"]), ([], True))
+
+
+def test_cluster(directory):
+    path, *define = options(directory, flood(PARALLEL, 3, times=(2, 20)))
+    with clustered(workers=2, options=define) as cluster:
+        cluster.add_ingest("ingest-1", "--replay", path, *SERVER[-2:])
+        attack = wait_until("the attack", lambda: ongoing(cluster.front).get(ATTACK), 30)
+        check("above the threshold", attack["peak"]["packets"] > THRESHOLD, attack["peak"])
