@@ -234,7 +234,8 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                 group: "Alerts", noun: "notification destination", example: "noc",
                 details: """
                     A webhook, mail server or syslog server that receives alerts: those of thresholds that name it, fabric `problems` of \
-                    at least the given severity, and `attacks`. `from`, `to`, `user`, `password` and `tls` are for the format `email`. \
+                    at least the given severity, and `attacks`. The defaults of `problems` and `attacks` apply if both are missing. \
+                    `from`, `to`, `user`, `password` and `tls` are for the format `email`. \
                     `url`, `key` and `password` are secrets, and no response has them. `state` has the delivery \
                     statistics. With `heartbeat`, a message is sent at that interval in seconds, so that the receiver can detect an outage \
                     of Weir. `filter` limits it to incidents with some labels, as in `{"label.site":["ams1"]}`. \
@@ -245,9 +246,10 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                     "format":{"type":"string","enum":["json","slack","alertmanager","pagerduty","syslog","teams","email","ddos-protect"]},\
                     "from":{"type":"string"},"to":{"type":"array","items":{"type":"string"}},"user":{"type":"string"},\
                     "password":{"type":"string","writeOnly":true},"tls":{"type":"boolean"},\
-                    "problems":{"oneOf":[{"type":"boolean"},{"type":"string","enum":["info","warning","critical"]}]},\
+                    "problems":{"oneOf":[{"type":"boolean"},{"type":"string","enum":["info","warning","critical"]}],\
+                    "default":"\(NotificationDefinition.defaults.problems.rawValue)"},\
                     "filter":{"type":"object","additionalProperties":{"type":"array","items":{"type":"string"}}},\
-                    "attacks":{"type":"boolean"},\
+                    "attacks":{"type":"boolean","default":\(NotificationDefinition.defaults.attacks)},\
                     "heartbeat":{"type":"integer","minimum":10,"maximum":86400}},"example":{"url":"udp://127.0.0.1:514","format":"syslog"}}
                     """)
         case .forwarding:

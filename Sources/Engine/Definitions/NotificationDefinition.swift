@@ -86,6 +86,8 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         "url", "format", "key", "routing_key", "routingKey", "problems", "attacks", "heartbeat", "filter",
         "mergeEffects",
     ]
+    /// What a destination receives if it has neither `problems` nor `attacks`. A stored one always has both.
+    static let defaults: (problems: AlertSeverity, attacks: Bool) = (.warning, true)
     private static let secretBytesMax = 4096
 
     package init(json: JSONValue, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) {
@@ -109,12 +111,15 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
         guard key != nil || format != .pagerduty else {
             throw DefinitionError(.missing, at: "key", "missing; expected the integration key of a PagerDuty service")
         }
-        if case .bool(let isWanted)? = members.value("problems") {
+        let hasDefaults: Bool = members.value("problems") == nil && members.value("attacks") == nil
+        if hasDefaults {
+            problems = format == .ddosProtect ? nil : Self.defaults.problems
+        } else if case .bool(let isWanted)? = members.value("problems") {
             problems = isWanted ? .warning : nil
         } else {
             problems = try members.choice("problems")
         }
-        attacks = try members.flag("attacks") ?? (format == .ddosProtect)
+        attacks = try members.flag("attacks") ?? (hasDefaults && Self.defaults.attacks || format == .ddosProtect)
         guard problems == nil || format != .ddosProtect else {
             throw DefinitionError(.badValue, at: "problems", "the format ddos-protect is for attacks only")
         }

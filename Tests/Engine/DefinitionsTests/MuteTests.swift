@@ -54,6 +54,18 @@ import Timestamps
     ])
     func invalid(text: String, message: String) { #expect(refusal(.mute, text).contains(message)) }
 
+    @Test(arguments: [
+        ("url:'http://a'", #""problems":"warning","attacks":true"#),
+        ("url:'udp://a',format:'ddos-protect'", #""problems":false,"attacks":true"#),
+        ("url:'http://a',attacks:true", #""problems":false,"attacks":true"#),
+        ("url:'http://a',problems:'critical'", #""problems":"critical","attacks":false"#),
+        // As every release has stored a destination with only a URL.
+        ("url:'http://a',problems:false,attacks:false", #""problems":false,"attacks":false"#),
+    ])
+    func subscription(members: String, expected: String) throws {
+        #expect(try shownAgain(.notification, "{\(members)}").contains(expected))
+    }
+
     @Test func heartbeat() throws {
         #expect(try shownAgain(.notification, "{url:'http://a',heartbeat:60}").contains(#""heartbeat":60"#))
         #expect(try !shownAgain(.notification, "{url:'http://a'}").contains("heartbeat"))

@@ -112,7 +112,7 @@ import Testing
         (DefinitionKind.neighbor, "{address:'198.51.100.1',as:65000,password:'s3cret'}", #""password":"hidden","#),
         (
             .notification, "{url:'https://example.com/s3cret',key:'s3cret'}",
-            #""attacks":false,"url":"hidden; definitions version 1"}"#
+            #""attacks":true,"url":"hidden; definitions version 1"}"#
         ),
     ])
     func secretsAreOnlyStored(kind: DefinitionKind, body: String, audited: String) throws {

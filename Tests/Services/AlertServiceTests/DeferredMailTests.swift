@@ -38,7 +38,8 @@ struct SimulatedMailServer {
     private func afterPartialDelivery(_ body: (SimulatedServer) async throws -> Void) async throws {
         environment.with { $0.mail.full = ["b@x", "c@x"] }
         try await SimulatedServer.run(in: environment) { server in
-            try await server.define(.notification, "noc", "{url:'smtp://127.0.0.1',from:'w@x',to:'a@x,b@x,c@x'}")
+            try await server.define(
+                .notification, "noc", "{url:'smtp://127.0.0.1',from:'w@x',to:'a@x,b@x,c@x',problems:false}")
             try await load(60, on: server)
             #expect(mail.inboxes == ["a@x": [.firing]])
             try await body(server)

@@ -17,7 +17,7 @@ RECIPIENTS = ["noc@example.com", "oncall+weir@example.org"]
 
 class Mailbox:
     def __init__(self, url):
-        self.definition = {"url": url, "from": "weir@example.com", "to": RECIPIENTS}
+        self.definition = {"url": url, "from": "weir@example.com", "to": RECIPIENTS, "problems": False}
         # By recipient, or for "DATA" or "AUTH".
         self.refusals = {}
         self.envelopes = []

@@ -12,7 +12,7 @@ def test_a_damaged_threshold_resolves_nothing(directory, damage):
     options = [*LOOPBACK, "--data-dir", directory]
     with hooks() as hook:
         with serving(*options, **QUIET) as server, Switch(server.sflow) as switch:
-            put(server, "/notification/noc/json", url=hook.url("noc"))
+            put(server, "/notification/noc/json", url=hook.url("noc"), problems=False)
             threshold(server, "noc")
             switch.fast = {1}
             wait_idle(server, 1)

@@ -15,7 +15,7 @@ def statuses(hook, name="noc"):
 
 def test_a_storm_is_one_message():
     with hooks() as hook, serving(*LOOPBACK, **QUIET) as server, Switch(server.sflow, ports=500) as switch:
-        put(server, "/notification/noc/json", url=hook.url("noc"))
+        put(server, "/notification/noc/json", url=hook.url("noc"), problems=False)
         threshold(server, "noc")
         switch.fast = set(range(1, 501))
         check(
@@ -40,7 +40,7 @@ def test_minor_alerts_do_not_hold_back_an_attack(directory):
                 {
                     "thresholds": rules,
                     "notifications": {
-                        "log": {"url": hook.url("log")},
+                        "log": {"url": hook.url("log"), "problems": False},
                         "noc": {"url": hook.url("noc"), "attacks": True},
                     },
                 }
@@ -79,7 +79,7 @@ def test_minor_alerts_do_not_hold_back_an_attack(directory):
 
 def test_a_timeout_does_not_count_as_duration():
     with hooks() as hook, serving(*LOOPBACK, **QUIET) as server, Switch(server.sflow) as switch:
-        put(server, "/notification/noc/json", url=hook.url("noc"))
+        put(server, "/notification/noc/json", url=hook.url("noc"), problems=False)
         threshold(server, "noc", duration=4, timeout=600)
         switch.script = [{1, 2}, {2}]
         wait_equal("both ports have events", lambda: len(server.json("/events/json")), 2)
@@ -97,7 +97,7 @@ def test_syslog_over_udp_is_retried_while_the_port_is_unreachable():
         # A connected socket reserves the port, and the kernel refuses datagrams from anybody but its peer.
         syslog.bind(("127.0.0.1", 0))
         syslog.connect(address := syslog.getsockname())
-        put(server, "/notification/log/json", url=f"udp://127.0.0.1:{address[1]}")
+        put(server, "/notification/log/json", url=f"udp://127.0.0.1:{address[1]}", problems=False)
         response = server.ask("/notification/log/test/json", "POST")
         check("the test fails", response.status == 502 and "ICMP" in response.text, response.text)
 
@@ -124,8 +124,13 @@ def test_failures_and_secrets(directory):
     ):
         hook.statuses = {"broken": 500, "late": 503, "moved": 302}
         for name in ["noc", "broken", "late", "moved"]:
-            put(server, f"/notification/{name}/json", url=hook.url(name), key=SECRET)
-        put(server, "/notification/closed/json", url=f"http://user:{SECRET}@127.0.0.1:{free_port()}/{SECRET}")
+            put(server, f"/notification/{name}/json", url=hook.url(name), key=SECRET, problems=False)
+        put(
+            server,
+            "/notification/closed/json",
+            url=f"http://user:{SECRET}@127.0.0.1:{free_port()}/{SECRET}",
+            problems=False,
+        )
         shown = [server.ask(f"/notification/{name}/test/json", "POST") for name in ["broken", "closed", "absent"]]
         equal("test messages report failures", [answer.status for answer in shown], [502, 502, 404])
         for body in [
@@ -168,7 +173,7 @@ def test_failures_and_secrets(directory):
                 state["sent"] == 0 and state["queued"] > 0 and error in state["lastError"],
                 state,
             )
-        put(server, "/notification/noc/json", url=hook.url("other"))
+        put(server, "/notification/noc/json", url=hook.url("other"), problems=False)
         audit = [entry for entry in server.json("/audit/json") if entry["path"] == "/notification/noc/json"]
         equal("a new URL is audited", len(audit), 2)
         shown += [
@@ -211,7 +216,7 @@ def test_restart(directory):
 
         switch.fast = {1}
         with start() as server:
-            put(server, "/notification/noc/json", url=hook.url("noc"))
+            put(server, "/notification/noc/json", url=hook.url("noc"), problems=False)
             threshold(server, "noc")
             hook.wait("noc", 1)
             wait_idle(server, 1)
@@ -236,7 +241,7 @@ def test_failover():
         leader = wait_until("a leader", lambda: next((node for node in cluster.coordinators if node.leads), None))
         follower = next(node for node in cluster.coordinators if node is not leader)
         for name in ["noc", "late"]:
-            put(follower, f"/notification/{name}/json", url=hook.url(name))
+            put(follower, f"/notification/{name}/json", url=hook.url(name), problems=False)
         threshold(follower, "noc", "late", duration=1, timeout=1)
         hook.statuses["late"] = 503
         with Switch(int(ingest.ready["sflow"])) as switch:

@@ -65,7 +65,7 @@ def test_every_address_is_tried(directory, address):
     subprocess.run(["cc", "-shared", "-fPIC", "-o", directory / "shim.so", directory / "shim.c"], check=True)
     environment = os.environ | {"LD_PRELOAD": str(directory / "shim.so")}
     with listening(address) as syslog, listening(address) as ipfix, serving(*LOOPBACK, env=environment) as server:
-        put(server, "/notification/log/json", url=f"udp://localhost:{syslog.getsockname()[1]}")
+        put(server, "/notification/log/json", url=f"udp://localhost:{syslog.getsockname()[1]}", problems=False)
         equal("the test notification", server.ask("/notification/log/test/json", "POST").status, 204)
         check("it arrives", b" weir " in receive("a notification", syslog))
         equal("but is unconfirmed", server.json("/notification/log/json")["state"].get("unconfirmed"), True)

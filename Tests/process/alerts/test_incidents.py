@@ -27,7 +27,14 @@ def post(server, incident, action):
 
 def test_an_escalation_pages_again_after_an_acknowledgement():
     with serving(*LOOPBACK, **QUIET) as server, Switch(server.sflow) as switch, hooks() as receiver:
-        put(server, "/notification/noc/json", url=receiver.url("pagerduty"), format="pagerduty", key=SECRET)
+        put(
+            server,
+            "/notification/noc/json",
+            url=receiver.url("pagerduty"),
+            format="pagerduty",
+            key=SECRET,
+            problems=False,
+        )
         threshold(server, "noc", severity="warning")
         switch.fast = {2}
         [page] = receiver.wait("pagerduty", 1)
@@ -40,7 +47,7 @@ def test_an_escalation_pages_again_after_an_acknowledgement():
 
 def test_acknowledge_mute_and_close():
     with hooks() as hook, serving(*LOOPBACK, **QUIET) as server, Switch(server.sflow) as switch:
-        put(server, "/notification/noc/json", url=hook.url("noc"))
+        put(server, "/notification/noc/json", url=hook.url("noc"), problems=False)
         put(server, "/mute/maintenance/json", ports=["leaf7:swp1"], comment="new optics")
         threshold(server, "noc")
         wait_until("the switch has a name", lambda: server.json("/agents/json").get("10.9.0.7", {}).get("hostName"))
@@ -117,8 +124,8 @@ def test_heartbeat_and_retire(directory):
         Fabric(server.sflow) as fabric,
     ):
         put(server, "/notification/noc/json", url=hook.url("noc"), problems="warning")
-        put(server, "/notification/watchdog/json", url=hook.url("watchdog"), heartbeat=10)
-        put(server, "/notification/am/json", url=url, format="alertmanager", heartbeat=10)
+        put(server, "/notification/watchdog/json", url=hook.url("watchdog"), heartbeat=10, problems=False)
+        put(server, "/notification/am/json", url=url, format="alertmanager", heartbeat=10, problems=False)
         wait_equal("the inventory", lambda: len(server.json("/inventory/json")["switches"]), len(AGENTS), 30)
         wait_links(server)
         fabric.dead = {"leaf3"}

@@ -160,7 +160,7 @@ def test_ehlo_name():
 def test_names_stay_text(name):
     with mail_server() as mailbox, hooks() as hook, serving(*LOOPBACK, **QUIET) as server:
         put(server, NOC, **mailbox.definition, tls=False)
-        put(server, "/notification/teams/json", url=hook.url("teams"), format="teams")
+        put(server, "/notification/teams/json", url=hook.url("teams"), format="teams", problems=False)
         threshold(server, "noc", "teams")
         sample = counters_sample(1, 0, 1, generic_interface(1, 9 * 10**9), port_name(name))
         send_udp(server.sflow, [datagram("192.0.2.1", 1, sample)])

@@ -21,6 +21,7 @@ def test_webhooks():
                 f"/notification/{name}/json",
                 url=hook.url(name),
                 format=name,
+                problems=False,
                 **({"key": SECRET} if name == "pagerduty" else {}),
             )
         threshold(server, "json", "slack", "pagerduty", severity="critical")

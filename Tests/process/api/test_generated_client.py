@@ -30,7 +30,7 @@ def test_generated_client(directory):
         subprocess.run([PYTHON, *arguments], cwd=directory, env=environment(PYTHONPATH=directory), check=True)
 
     with hooks() as hook, serving(*LOOPBACK, **QUIET) as server, Switch(server.sflow) as switch:
-        put(server, "/notification/noc/json", url=hook.url("noc"))
+        put(server, "/notification/noc/json", url=hook.url("noc"), problems=False)
         threshold(server, "noc")
         switch.fast = {1}
         url = f"http://127.0.0.1:{server.http}"

@@ -44,8 +44,8 @@ class Receivers:
         """Afterwards the original has no destinations, so that whatever arrives is from the copy."""
         collector = f"127.0.0.1:{self.port('ipfix')}"
         definitions = {
-            "notification/noc": {"url": self.hook.url("noc")},
-            "notification/watchdog": {"url": self.hook.url("watchdog"), "heartbeat": 10},
+            "notification/noc": {"url": self.hook.url("noc"), "problems": False},
+            "notification/watchdog": {"url": self.hook.url("watchdog"), "heartbeat": 10, "problems": False},
             "forwarding/tap": {"address": "127.0.0.1", "port": self.port("forwarding")},
             "flow/exported": {
                 "keys": "ipsource",

@@ -112,7 +112,7 @@ def test_deletions_and_incidents_use_the_reserve(directory):
         options = ["--apps-dir", directory / "app"]
         cluster = stack.enter_context(clustered(workers=1, coordinators=2, store=store, options=options))
         node = leader(cluster)
-        define(node, "notification/noc", {"url": hook.url("noc")})
+        define(node, "notification/noc", {"url": hook.url("noc"), "problems": False})
         threshold(node, "noc")
         wait_equal("the script stores a value", lambda: node.ask(f"{script}/set/json").status, 200, 30)
         count = fill(node, etcd)

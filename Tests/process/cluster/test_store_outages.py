@@ -55,7 +55,7 @@ def test_alerts_without_the_store(directory):
         clustered(workers=1, coordinators=2, options=SMALL, store=etcd.store) as cluster,
     ):
         ingest = cluster.add_ingest("ingest-1", "--sflow-address", "127.0.0.1", "--sflow-port", "0")
-        put(cluster.front, "/notification/noc/json", url=hook.url("noc"))
+        put(cluster.front, "/notification/noc/json", url=hook.url("noc"), problems=False)
         threshold(cluster.front, "noc")
         with Switch(int(ingest.ready["sflow"])) as switch:
             wait_until("the switch reports", lambda: cluster.front.json("/agents/json"), 30)

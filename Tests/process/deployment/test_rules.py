@@ -109,7 +109,14 @@ def lost_targets(recording):
 def failed_paging(recording):
     retries = "sflow_notifications_retries_total"
     with hooks() as hook, healthy_server(recording) as (server, switch):
-        put(server, "/notification/pager/json", url=hook.url("pagerduty"), format="pagerduty", key=SECRET)
+        put(
+            server,
+            "/notification/pager/json",
+            url=hook.url("pagerduty"),
+            format="pagerduty",
+            key=SECRET,
+            problems=False,
+        )
         threshold(server, "pager")
         recording.record_healthy(5)
         hook.statuses["pagerduty"] = 503
@@ -118,7 +125,14 @@ def failed_paging(recording):
         hook.statuses.clear()
         recording.record_healthy(4, once=lambda now: not now["sflow_notifications_queued"])
         # PagerDuty rejects an invalid key with 400.
-        put(server, "/notification/typo/json", url=hook.url("pagerduty"), format="pagerduty", key="wrong")
+        put(
+            server,
+            "/notification/typo/json",
+            url=hook.url("pagerduty"),
+            format="pagerduty",
+            key="wrong",
+            problems=False,
+        )
         threshold(server, "typo", name="second")
         recording.record(6, "WeirNotificationsFailing", once=lambda now: now[retries + '{destination="typo"'])
 
@@ -149,7 +163,7 @@ def damaged_destinations(recording):
     data = recording.directory / "data"
     with hooks() as hook:
         with healthy_server(recording, "--data-dir", data) as (server, _):
-            put(server, "/notification/pager/json", url=hook.url("pager"))
+            put(server, "/notification/pager/json", url=hook.url("pager"), problems=False)
             threshold(server, "pager")
         (data / "notifications.json").write_text("{")
         # The first start moves the file aside. The second must still report it.
@@ -158,7 +172,7 @@ def damaged_destinations(recording):
         with serving(*SERVER, "--data-dir", data, **QUIET) as server, Switch(server.sflow):
             recording.watch(server)
             recording.record(6, "WeirDefinitionsDamaged", "WeirDestinationMissing")
-            put(server, "/notification/pager/json", url=hook.url("pager"))
+            put(server, "/notification/pager/json", url=hook.url("pager"), problems=False)
             (data / "notifications.json.damaged-1").unlink()
             recording.record_healthy()
 

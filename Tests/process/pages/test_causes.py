@@ -222,7 +222,7 @@ def test_causes(browser, directory):
     )
     with serving(*replay(path), **QUIET) as server, hooks() as receiver:
         server.wait_line("replayed ", 200)
-        put(server, "/notification/noc/json", url=receiver.url("noc"))
+        put(server, "/notification/noc/json", url=receiver.url("noc"), problems=False)
         console = console_of(browser, server)
         what_happened(console, Fault(down), silent)
         what_caused_the_spike(console, Fault(spike))
@@ -293,7 +293,7 @@ def test_alert_on_a_flow_view(browser):
         hooks() as receiver,
         running("simulate", "--target", f"127.0.0.1:{server.sflow}"),
     ):
-        put(server, "/notification/noc/json", url=receiver.url("noc"))
+        put(server, "/notification/noc/json", url=receiver.url("noc"), problems=False)
         console = console_of(browser, server)
         console.open()
         console.search("src 10.1.1.1", leads_to="flows.html")
@@ -320,7 +320,7 @@ def test_alert_on_a_flow_view(browser):
 
 def test_alert_on_a_counter_view(browser):
     with serving(*LOOPBACK, **QUIET) as server, hooks() as receiver, Switch(server.sflow) as switch:
-        put(server, "/notification/noc/json", url=receiver.url("noc"))
+        put(server, "/notification/noc/json", url=receiver.url("noc"), problems=False)
         wait_until("the switch reports", lambda: server.json("/agents/json"))
         console = console_of(browser, server)
         console.open("metrics.html?metric=2.ifspeed&agents=leaf7")

@@ -22,7 +22,7 @@ def test_incidents(browser):
         hooks() as receiver,
     ):
         console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
-        put(server, "/notification/noc/json", url=receiver.url("noc"))
+        put(server, "/notification/noc/json", url=receiver.url("noc"), problems=False)
         threshold(server, "noc")
         with Switch(server.sflow) as switch:
             switch.fast = {2}

@@ -34,6 +34,7 @@ def test_destination_retains_its_secrets(console, server):
     with hooks() as receiver:
         url = receiver.url("pagerduty")
         create(console, "New destination", format="pagerduty", url=url, routingKey=SECRET, name="noc")
+        console.wait_text("#destinations", "problems from warning, attacks")
         edit(console, "#destinations", problems="critical")
         console.wait_text("#destinations", "problems from critical")
         console.click("button.test")
@@ -105,7 +106,7 @@ def test_maintenance_of_a_site(console, server):
         edit(console, "#mutes", start="")
         console.wait_text("#mutes tbody tr", "active")
 
-        put(server, "/notification/noc/json", url=receiver.url("noc"))
+        put(server, "/notification/noc/json", url=receiver.url("noc"), problems=False)
         threshold(server, "noc")
         switch.fast = {2}
         console.open("incidents.html")

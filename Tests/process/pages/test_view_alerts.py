@@ -135,7 +135,7 @@ def test_thresholds_agree_with_charts(browser, directory):
 
 def test_an_aggregate_notifies_and_resolves():
     with serving(*LOOPBACK, **QUIET) as server, hooks() as receiver, Switch(server.sflow) as switch:
-        put(server, "/notification/noc/json", url=receiver.url("noc"))
+        put(server, "/notification/noc/json", url=receiver.url("noc"), problems=False)
         switch.fast = {1, 2}
         wait_equal(
             "both ports report",

@@ -4,6 +4,7 @@
 import { count, duration } from '../format.js';
 import { segment } from '../server.js';
 import { send } from '../data/api.js';
+import { description, resolve } from '../data/description.js';
 import { filterText, listText, parseFilter, parseList } from '../data/form-text.js';
 import { numberColumn, sentenceColumn, viewColumn, wide } from './columns.js';
 import {
@@ -78,7 +79,7 @@ export function destinationFields(id) {
     read: () => ({
       format: fields.format.value,
       url: fields.url.value.trim() || undefined,
-      problems: fields.problems.value || undefined,
+      problems: fields.problems.value || false,
       attacks: fields.attacks.checked,
       ...!fields.keyed.hidden && { key: fields.routingKey.value.trim() || undefined },
       ...!fields.periodic.hidden && { heartbeat: Number(fields.heartbeat.value) || undefined },
@@ -129,6 +130,14 @@ function subscriptionText({ problems, attacks, heartbeat, filter }) {
   return listText(parts.filter(Boolean)) + (filter ? `; only ${filterText(filter, 'label.')}` : '');
 }
 
+/** What the server sends to a destination that has only a URL. @returns {Promise<Body>} */
+async function defaultSubscription() {
+  const { document } = await description('');
+  const { content } = document.paths['/notification/{name}/json'].put.requestBody;
+  const { problems, attacks } = resolve(document, content['application/json'].schema).properties;
+  return { problems: problems.default, attacks: attacks.default };
+}
+
 export function showDestinations() {
   const [, fields] = formById('destination-form'), destination = destinationFields('destination-form');
   suggestLabels(fields.scope);
@@ -163,5 +172,5 @@ export function showDestinations() {
     create: (name, body) => addDefinition('notification', name, body.format, body),
     replace: (name, body) => putDefinition('notification', name, { ...body, state: undefined }, '?keepSecrets=true'),
   });
-  byId('new-destination').onclick = () => open({ problems: 'warning', attacks: true });
+  byId('new-destination').onclick = async () => open(await defaultSubscription());
 }
