@@ -44,8 +44,12 @@ extension TopologyFile {
         }
     }
 
-    /// The name inside the device of a container's `ethN`, for the kinds that number their ports differently.
+    /// The name inside the device of a container's interface, for the kinds that name their ports differently.
     private static func portName(_ name: String, kind: String) -> String {
+        // SR OS has no prefix. The card, XIOM, MDA, connector and port of `e1-x2-3-c4-5` are those of `1/x2/3/c4/5`.
+        if kind == "nokia_srsim", name.hasPrefix("e"), name.dropFirst().first?.isNumber == true {
+            return String(name.dropFirst().map { $0 == "-" ? "/" : $0 })
+        }
         guard name.hasPrefix("eth"), let number = UInt16(name.dropFirst(3)).map(Int.init), number > 0 else {
             return name
         }

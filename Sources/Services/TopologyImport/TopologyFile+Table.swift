@@ -1,5 +1,6 @@
-// Tables with one cable per row: CSV as spreadsheets save it, and NetBox's exports and import files. The header says
-// which columns have the devices and ports, and its line shows the delimiter.
+// Tables with one cable per row: CSV as spreadsheets save it, NetBox's exports and import files, and the fabric
+// documentation of Arista AVD. The header says which columns have the devices and ports, and its line shows the
+// delimiter.
 
 extension TopologyFile {
     /// Titles and notes may precede the header.
@@ -26,6 +27,7 @@ extension TopologyFile {
     }
 
     private mutating func readRows(_ reader: inout CSVReader, _ columns: CableColumns, header: [String]) throws {
+        let shutDown: Set<[String]> = try columns.shutDownPorts(in: reader)
         while let (line, cells) = try reader.next() {
             func cell(_ index: Int?) -> String { index.flatMap { $0 < cells.count ? cells[$0] : nil } ?? "" }
             let origin = "line \(line)"
@@ -43,6 +45,12 @@ extension TopologyFile {
                 skip(origin, because: cause)
             } else if ends.contains(where: { $0.node.isEmpty && ($0.port.isEmpty || columns.isNetBox) }) {
                 skip(origin, because: "an end has no device name")
+            } else if columns.isAVD, ends[1].node.isEmpty || ends[1].port.isEmpty {
+                skip(origin, because: "the port has no peer interface")
+            } else if columns.isAVD, ends.contains(where: { $0.port.contains(".") }) {
+                skip(origin, because: "a subinterface has no cable of its own")
+            } else if ends.contains(where: { shutDown.contains([$0.node, $0.port]) }) {
+                skip(origin, because: "a port of the cable is shut down")
             } else if ends.contains(where: { $0.port.contains(",") }) {
                 skip(origin, because: TopologyFile.notPointToPoint)
             } else {
@@ -58,6 +66,9 @@ private struct CableColumns {
     let status: Int?
     /// Whether the table is a view of NetBox, which adds labels to names.
     let isNetBox: Bool
+    /// Whether the table is from AVD, which lists every Ethernet interface, with or without a cable.
+    let isAVD: Bool
+    private let isEnabled: Int?
 
     /// The words for the two sides, which precede or follow those for devices and ports.
     private static let sides = [
@@ -66,7 +77,7 @@ private struct CableColumns {
         ("source", "destination"), ("source", "target"), ("source", "dest"), ("src", "dst"), ("src", "dest"),
         ("from", "to"),
         ("start", "end"), ("local", "remote"), ("local", "peer"), ("local", "neighbor"), ("", "remote"), ("", "peer"),
-        ("", "neighbor"),
+        ("", "neighbor"), ("node", "peer"),
     ]
     private static let nodeWords = ["node", "device", "devicename", "switch", "host", "hostname", "parent", ""]
     private static let portWords = ["port", "portname", "interface", "intf", "termination", "name"]
@@ -93,6 +104,20 @@ private struct CableColumns {
         self.ends = ends
         status = names.firstIndex(of: "status")
         isNetBox = names.contains("terminationa") || names.contains("interfacea")
+        isAVD = names.contains("nodeinterface") && names.contains("peertype")
+        isEnabled = names.firstIndex(of: "nodeinterfaceenabled")
+    }
+
+    /// Each as its device and its name. The row of a port's peer does not show that it is shut down.
+    func shutDownPorts(in rows: CSVReader) throws -> Set<[String]> {
+        guard let isEnabled else { return [] }
+        var rows: CSVReader = rows
+        var ports: Set<[String]> = []
+        while let cells = try rows.next()?.cells {
+            guard max(isEnabled, ends[0].node, ends[0].port) < cells.count else { continue }
+            if cells[isEnabled].lowercased() == "false" { ports.insert([cells[ends[0].node], cells[ends[0].port]]) }
+        }
+        return ports
     }
 }
 

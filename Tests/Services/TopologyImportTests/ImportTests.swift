@@ -141,6 +141,43 @@ private let malformed: [(text: String, error: String)] = [
         #expect(try imported(file.utf8).cables == ["a:Ethernet0 b:ge-0/0/0", "a:Ethernet4 c:eth2"])
     }
 
+    @Test(arguments: [
+        ("e1-2-3", "1/2/3"), ("e1-1-c2-1", "1/1/c2/1"), ("e1-x2-3-4", "1/x2/3/4"), ("e10-x2-3-c4-5", "10/x2/3/c4/5"),
+        ("1/1/c2/1", "1/1/c2/1"), ("eth1", "eth1"),
+    ])
+    func portsOfSRSim(name: String, expected: String) throws {
+        let file = """
+            topology:
+              nodes: {a: {kind: nokia_srsim}, b: {kind: nokia_srlinux}}
+              links: [{endpoints: ["a:\(name)", "b:e1-1"]}]
+            """
+        #expect(try imported(file.utf8).cables == ["a:\(expected) b:e1-1"])
+    }
+
+    @Test func avdListsPortsWithoutACable() throws {
+        let file = """
+            Node Type,Node,Node Interface,Peer Type,Peer Node,Peer Interface,Node Interface Enabled
+            l3leaf,a,Ethernet1,spine,s,Ethernet1,True
+            l3leaf,a,Ethernet1.10,spine,s,Ethernet1.10,True
+            l3leaf,a,Ethernet2,spine,s,Ethernet2,True
+            l3leaf,a,Ethernet3,network_port,Office port,,True
+            l3leaf,a,Ethernet4,l3_interface,,,True
+            spine,s,Ethernet1,l3leaf,a,Ethernet1,True
+            spine,s,Ethernet2,l3leaf,a,Ethernet2,False
+            """
+        #expect(try imported(file.utf8).cables == ["a:Ethernet1 s:Ethernet1"])
+        #expect(try TopologyFile(Array(file.utf8), format: nil, node: nil).warnings.count == 3)
+    }
+
+    @Test(arguments: ["Peer Node", "Peer"]) func avdPointToPointLinks(peer: String) throws {
+        let file = """
+            Type,Node,Node Interface,Leaf IP Address,Peer Type,\(peer),Peer Interface,Peer IP Address
+            l3leaf,a,Ethernet1,10.0.0.1/31,spine,s,Ethernet7,10.0.0.0/31
+            l3leaf,a,Ethernet3,,mlag_peer,b,Ethernet3,
+            """
+        #expect(try imported(file.utf8).cables == ["a:Ethernet1 s:Ethernet7", "a:Ethernet3 b:Ethernet3"])
+    }
+
     @Test func mergingMovesACable() throws {
         let moved = try imported(
             "node1,port1,node2,port2\nleaf1,swp50,spine2,swp1".utf8, into: imported(Files.lldp.utf8))
