@@ -70,7 +70,7 @@ extension DefinitionStore {
             }
         } catch {
             // Nobody knows what is in it: it may be all right.
-            throw StoreError(cannot: "read the definitions in \(directory.path)/\(name)", error)
+            throw StoreError(cannot: "read the definitions in", path: "\(directory.path)/\(name)", error)
         }
         do throws(DefinitionError) {
             let document = try DefinitionDocument(text: bytes, sizeMax: fileSizeMax)

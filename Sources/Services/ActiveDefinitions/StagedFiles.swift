@@ -37,7 +37,7 @@ struct StagedFiles {
         for path in names.map({ "\(directory.path)/\($0)" }) {
             // The paths are only read during the call.
             guard unsafe rename(path + Self.suffix, path) == 0 || errno == ENOENT else {
-                throw StoreError(cannot: "replace \(path)", SystemError.last)
+                throw StoreError(cannot: "replace", path: path, SystemError.last)
             }
         }
     }

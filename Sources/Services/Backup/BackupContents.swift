@@ -41,7 +41,7 @@ package struct BackupContents: Sendable {
                 case .notAFile?, nil: break
                 }
             } catch {
-                throw StoreError(cannot: "read \(path)/\(name)", error)
+                throw StoreError(cannot: "read", path: "\(path)/\(name)", error)
             }
         }
     }
@@ -52,7 +52,7 @@ package struct BackupContents: Sendable {
         var status: stat = stat()
         guard lstat(path, &status) == 0 else {
             if errno == ENOENT { return }
-            throw StoreError(cannot: "read \(path)", .last)
+            throw StoreError(cannot: "read", path: path, .last)
         }
         if status.st_mode & S_IFMT == S_IFDIR {
             for name in try Self.names(in: path) { try addFiles(below: parts + [name], in: root) }
@@ -63,7 +63,7 @@ package struct BackupContents: Sendable {
 
     /// A directory that cannot be listed must not look empty.
     private static func names(in path: String) throws(StoreError) -> [String] {
-        guard access(path, R_OK | X_OK) == 0 else { throw StoreError(cannot: "list \(path)", .last) }
+        guard access(path, R_OK | X_OK) == 0 else { throw StoreError(cannot: "list", path: path, .last) }
         return fileNames(in: path).sorted()
     }
 }

@@ -15,7 +15,7 @@ package enum ClusterIDFile {
             let bytes = try Descriptor.file(path: path, waits: false).readAll(sizeMax: sizeMax)
             return String(decoding: bytes, as: UTF8.self).filter { !$0.isWhitespace }
         } catch {
-            throw StoreError(cannot: "read \(path)", error)
+            throw StoreError(cannot: "read", path: path, error)
         }
     }
 

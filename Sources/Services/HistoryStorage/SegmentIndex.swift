@@ -73,7 +73,7 @@ struct VersionedFile {
     init?(_ name: String, in directory: DataDirectory) throws {
         let reading: DataDirectory.Reading?
         do { reading = try directory.read(name, sizeMax: VersionedFile.bytesMax) } catch {
-            throw StoreError(cannot: "read \(directory.path)/\(name)", error)
+            throw StoreError(cannot: "read", path: "\(directory.path)/\(name)", error)
         }
         guard let reading else { return nil }
         guard case .bytes(let bytes) = reading else { throw DamagedSegment() }

@@ -171,7 +171,7 @@ struct SegmentSet {
             return file
         } catch {
             if existing == nil { try? removeFile(Segment.name(number)) }
-            throw StoreError(cannot: "write \(directory.path)/\(Segment.name(number))", error)
+            throw StoreError(cannot: "write", path: "\(directory.path)/\(Segment.name(number))", error)
         }
     }
 
@@ -344,7 +344,7 @@ struct SegmentSet {
             return true
         }
         // Only damage is a reason to lose batches.
-        if let error = failure.map({ StoreError(cannot: "read \(directory.path)/\(segment.name)", $0) }),
+        if let error = failure.map({ StoreError(cannot: "read", path: "\(directory.path)/\(segment.name)", $0) }),
             error.reason != .notFound
         {
             throw error

@@ -54,16 +54,28 @@ package struct RecordBackend: Sendable {
             }
         } read: { key in
             try await onFileThread { () throws -> [UInt8]? in
-                switch try open().read(key + suffix, sizeMax: 64 << 20) {
-                case nil: nil
-                case .bytes(let bytes)?: bytes
-                case .notAFile?, .tooLarge?: []
+                let directory: DataDirectory = try open()
+                do throws(SystemError) {
+                    switch try directory.read(key + suffix, sizeMax: 64 << 20) {
+                    case nil: return nil
+                    case .bytes(let bytes)?: return bytes
+                    case .notAFile?, .tooLarge?: return []
+                    }
+                } catch {
+                    throw StoreError(cannot: "read", path: "\(path)/\(key)\(suffix)", error)
                 }
             }
         } write: { key, bytes in
             try await onFileThread { try open().replace(key + suffix, with: bytes, isPrivate: true) }
         } delete: { key in
-            try await onFileThread { try open().remove(key + suffix) }
+            try await onFileThread { () throws in
+                let directory: DataDirectory = try open()
+                do throws(SystemError) {
+                    try directory.remove(key + suffix)
+                } catch {
+                    throw StoreError(cannot: "remove", path: "\(path)/\(key)\(suffix)", error)
+                }
+            }
         }
     }
 

@@ -27,7 +27,7 @@ package final class DataDirectory: Sendable {
             descriptor = try Descriptor.directory(path: path)
             try checkWritable(directory: path)
         } catch {
-            throw StoreError(cannot: "use the data directory \(path)", error)
+            throw StoreError(cannot: "use the data directory", path: path, error)
         }
         if !shared { try ensureLocked() }
     }
@@ -71,7 +71,7 @@ package final class DataDirectory: Sendable {
                 break
             } catch {
                 guard error.reason == .notFound, parts.popLast() != nil else {
-                    throw StoreError(cannot: "use the data directory \(path)", error)
+                    throw StoreError(cannot: "use the data directory", path: path, error)
                 }
                 isMissing = true
             }
@@ -91,7 +91,7 @@ package final class DataDirectory: Sendable {
         do throws(SystemError) {
             try descriptor.redirect(to: new.descriptor)
         } catch {
-            throw StoreError(cannot: "use the data directory \(path)", error)
+            throw StoreError(cannot: "use the data directory", path: path, error)
         }
         directoryLock.withLock { held in held = new.directoryLock.withLock { $0 } }
         return true
@@ -105,7 +105,7 @@ package final class DataDirectory: Sendable {
                 do throws(SystemError) {
                     try makeDirectory(made)
                 } catch {
-                    throw StoreError(cannot: "create the directory \(made)", error)
+                    throw StoreError(cannot: "create the directory", path: made, error)
                 }
             }
             made += "/"
@@ -118,7 +118,7 @@ package final class DataDirectory: Sendable {
         do throws(SystemError) {
             return try FileLock(name, in: descriptor)
         } catch {
-            throw StoreError(cannot: "lock \(path)/\(name)", error)
+            throw StoreError(cannot: "lock", path: "\(path)/\(name)", error)
         }
     }
 
@@ -127,7 +127,7 @@ package final class DataDirectory: Sendable {
         do throws(SystemError) {
             try descriptor.remove(name)
         } catch {
-            throw StoreError(cannot: "remove \(path)/\(name)", error)
+            throw StoreError(cannot: "remove", path: "\(path)/\(name)", error)
         }
     }
 
@@ -163,7 +163,7 @@ package final class DataDirectory: Sendable {
         } catch {
             // Report the first error. A temporary file that remains is overwritten the next time.
             try? owned.remove(temporary)
-            throw StoreError(cannot: "write \(path)/\(name)", error)
+            throw StoreError(cannot: "write", path: "\(path)/\(name)", error)
         }
     }
 

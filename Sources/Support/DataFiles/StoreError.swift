@@ -30,4 +30,12 @@ extension StoreError {
     package init(cannot action: String, _ error: SystemError) {
         self.init(error.reason, "cannot \(action): \(error.text)")
     }
+
+    /// If permission is denied, the message also names the owner of the file, or of its directory.
+    /// - Parameter action: completes "cannot … PATH".
+    package init(cannot action: String, path: String, _ error: SystemError) {
+        let obstacle: String? = error.isDenial ? Ownership.obstacle(to: path) : nil
+        let cause: String = obstacle.map { "; user \(Ownership.user) needs access to \($0)" } ?? ""
+        self.init(error.reason, "cannot \(action) \(path): \(error.text)\(cause)")
+    }
 }

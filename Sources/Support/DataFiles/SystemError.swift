@@ -3,7 +3,7 @@
 internal import Glibc
 
 /// An error number of the operating system.
-package struct SystemError: Error, Hashable, Sendable {
+package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
     package let number: Int32
 
     /// The error of this thread's last failed call.
@@ -17,6 +17,11 @@ package struct SystemError: Error, Hashable, Sendable {
         guard let text = unsafe strerror(number) else { return "error \(number)" }
         return unsafe String(cString: text)
     }
+
+    package var description: String { text }
+
+    /// Whether the owner or the mode of a file has caused it.
+    var isDenial: Bool { number == EACCES || number == EPERM }
 
     var reason: StoreError.Reason {
         switch number {

@@ -18,12 +18,7 @@ extension ServerJudgement {
     /// - Parameters: bodies of `/history/json` and `/notification/json`; nil where a path is not served.
     package static func serviceFindings(history: JSONValue?, destinations: JSONValue?) -> [Finding] {
         var findings: [Finding] = []
-        if let error = message(history?["diskError"]) {
-            findings.append(
-                .fault(
-                    "The history's disk is failing: \(error).",
-                    advice: "Free or repair the disk before a restart, which loses what could not be written."))
-        }
+        if let error = message(history?["diskError"]) { findings.append(diskFinding(error)) }
         if let error = message(history?["bucketError"]) {
             findings.append(
                 .fault(
@@ -46,6 +41,16 @@ extension ServerJudgement {
                     advice: "Check the receiver, then test it with POST /notification/\(name)/test/json."))
         }
         return findings
+    }
+
+    private static func diskFinding(_ error: String) -> Finding {
+        let urgency: String = "before a restart, which loses what could not be written."
+        guard error.firstRange(of: " needs access to ") != nil else {
+            return .fault("The history's disk is failing: \(error).", advice: "Free or repair the disk \(urgency)")
+        }
+        return .fault(
+            "The history cannot be stored: \(error).",
+            advice: "Give the directory and its files to that user with chown -R \(urgency)")
     }
 
     private static func message(_ error: JSONValue?) -> String? { error?.text.map { harmless($0, lengthMax: 400) } }

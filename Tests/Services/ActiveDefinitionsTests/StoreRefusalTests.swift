@@ -99,17 +99,21 @@ import Testing
         try scratch.write("flows.json", "{}")
         defer { chmod(scratch.path, 0o755) }
         chmod(scratch.path, 0o555)
+        func denial(_ action: String, at path: String, mode: String) -> StoreError {
+            let obstacle = "\(path) (owner \(Ownership.user), mode \(mode))"
+            return StoreError(.notPermitted, "cannot \(action): Permission denied; user \(Ownership.user) needs access to \(obstacle)")
+        }
         #expect(
             failure { _ = try DefinitionStore(directory: scratch.path) }
-                == StoreError(.notPermitted, "cannot use the data directory \(scratch.path): Permission denied"))
+                == denial("use the data directory \(scratch.path)", at: scratch.path, mode: "555"))
         #expect(
             failure { _ = try DefinitionStore(directory: scratch.path + "/new") }
-                == StoreError(.notPermitted, "cannot create the directory \(scratch.path)/new: Permission denied"))
+                == denial("create the directory \(scratch.path)/new", at: scratch.path, mode: "555"))
         chmod(scratch.path, 0o755)
         chmod(scratch.path + "/flows.json", 0)
         #expect(
             failure { _ = try load(scratch.path) }
-                == StoreError(.notPermitted, "cannot read the definitions in \(scratch.path)/flows.json: Permission denied"))
+                == denial("read the definitions in \(scratch.path)/flows.json", at: scratch.path + "/flows.json", mode: "0"))
         #expect(scratch.names == ["flows.json"])
     }
 }

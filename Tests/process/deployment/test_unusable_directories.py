@@ -5,6 +5,8 @@ import shutil
 
 import pytest
 from weirtest import *
+from weirtest.diagnostics import doctor
+from weirtest.history_samples import send
 from weirtest.prerequisites import require_namespaces
 
 from deployment.support import NOBODY
@@ -54,6 +56,26 @@ def test_files_of_another_user(directory):
     (base / "weir/backup.tar").touch(0o600)
     with serving("--sflow-port", "0", **popen) as server:
         equal("files that Weir does not use are no obstacle", server.get("/version").status, 200)
+
+
+def test_owner_changes_while_running(directory):
+    if os.geteuid() != 0:
+        return skip("ordinary user", "not run as root, which alone can change an owner")
+    directory.chmod(0o755)
+    os.environ["WEIR"] = shutil.copy(weir(), directory)
+    data = directory / "data"
+    data.mkdir()
+    os.chown(data, NOBODY, NOBODY)
+    with serving(
+        "--sflow-port", "0", "--data-dir", data, user=NOBODY, group=NOBODY, extra_groups=[], cwd="/"
+    ) as server:
+        os.chown(data / "history", 0, 0)
+        send(server, 1, 10)
+        owner = f"{data}/history (owner root"
+        error = wait_until("writing fails", lambda: server.json("/history/json").get("diskError"), 40)
+        check("the error names the owner", owner in error, error)
+        findings = str(doctor(server.http))
+        check("so does the doctor", owner in findings and "chown -R" in findings and "repair" not in findings, findings)
 
 
 @pytest.fixture

@@ -20,7 +20,7 @@ struct DirectoryAccess {
     /// Changes nothing. A full disk passes, because only a running server frees it.
     /// - Parameter alternative: what the user can do instead of repairing the directory.
     func check(alternative: String) throws {
-        let user: String = Self.userName(geteuid())
+        let user: String = Ownership.user
         let existing: String = Self.nearestExisting(path)
         let denials: [Denial] = Self.denials(in: existing, depth: existing == path ? Self.depthMax : 0, isUsed: isUsed)
         guard let first = denials.first else {
@@ -68,17 +68,8 @@ struct DirectoryAccess {
     }
 
     private static func list(_ denials: [Denial]) -> String {
-        let listed: String = denials.prefix(listedMax).map { describe($0.path) }.joined(separator: ", ")
+        let paths: [String] = denials.prefix(listedMax).map { Ownership.describe($0.path) ?? $0.path }
+        let listed: String = paths.joined(separator: ", ")
         return denials.count > listedMax ? "\(listed) and \(denials.count - listedMax) more" : listed
-    }
-
-    private static func describe(_ path: String) -> String {
-        var status = stat()
-        guard stat(path, &status) == 0 else { return path }
-        return "\(path) (owner \(userName(status.st_uid)), mode \(String(status.st_mode & 0o777, radix: 8)))"
-    }
-
-    private static func userName(_ user: uid_t) -> String {
-        getpwuid(user).map { String(cString: $0.pointee.pw_name) } ?? String(user)
     }
 }
