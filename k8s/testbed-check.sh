@@ -445,8 +445,8 @@ part_nodeport() {
     title "overlays/host-agents, with the simulator in the place of hsflowd"
     end_traffic
     kubectl kustomize "$top/k8s/overlays/host-agents" | sed -e 's#image: sflow/host-sflow.*#image: weir:0.8#' \
-        -e 's#- /usr/sbin/hsflowd#- /usr/bin/weir#; s#- -d$#- simulate#; s#- -f$#- --target#' \
-        -e 's#- /etc/weir/hsflowd.conf#- weir-sflow.weir.svc.cluster.local:6343#' | kubectl apply -f - >/dev/null
+        -e 's#- /bin/sh$#- /usr/bin/weir\n        - simulate#' \
+        -e 's#- /etc/weir/start.sh$#- --target=weir-sflow.weir.svc.cluster.local:6343#' | kubectl apply -f - >/dev/null
     check "a pod runs on each node" soon 60 eval '[ "$(kubectl -n weir-agents get pods -o jsonpath="{.items[*].status.phase}")" = "Running Running" ]'
     from_nodes() { cluster /agents/json | jq -e '[.[].sFlowDatagramSource[]] | map(select(startswith("10.77.0.1") or startswith("10.78."))) | unique | length >= 2'; }
     check "datagrams of both nodes arrive by the service's name" soon 30 from_nodes

@@ -489,7 +489,7 @@ package final class SettingKeys: Sendable {
 
     package let collectors = SettingKey<[Endpoint]>(
         "collectors", .list(of: .collector), default: [], for: [.dns],
-        help: "Host names of the collectors, in order of preference; usually given as an argument")
+        help: "Host names of the collectors, each of which receives all data; usually given as an argument")
     package let domain = SettingKey<String?>(
         "domain", .optional(.hostName), default: nil, for: [.dns],
         help: "DNS domain of the agents; by default, record names are relative to the zone")

@@ -71,8 +71,11 @@ def test_records():
         equal("weir dns ends well", program.wait_exit(), 0)
         equal("weir dns", program.output, [
             "_sflow._udp.lan.example.com. 60 IN SRV 0 0 6343 c1.example.com.",
-            "_sflow._udp.lan.example.com. 60 IN SRV 10 0 6344 c2.example.com.",
-            '_sflow._udp.lan.example.com. 60 IN TXT "txtvers=1" "sampling=512" "polling=20"'])
+            "_sflow._udp.lan.example.com. 60 IN SRV 0 0 6344 c2.example.com.",
+            '_sflow._udp.lan.example.com. 60 IN TXT "txtvers=1" "sampling=512" "sampling.bps_ratio=0" "polling=20"'])
+    with running("dns", "c1.example.com") as program:
+        equal("weir dns ends well", program.wait_exit(), 0)
+        equal("without --rate, the speed decides", program.output[-1], '_sflow._udp 60 IN TXT "txtvers=1" "sampling=1000" "polling=20"')
     with running("dns", "192.0.2.1") as program:
         equal("an address is refused", program.wait_exit(), 2)
 

@@ -30,8 +30,8 @@ spec:
         - name: hsflowd
           image: sflow/host-sflow
           imagePullPolicy: IfNotPresent
-          # In the foreground, with the configuration below instead of what the image's own start script writes.
-          command: [/usr/sbin/hsflowd, -d, -f, /etc/weir/hsflowd.conf]
+          # With the configuration below instead of what the image's own start script writes.
+          command: [/bin/sh, /etc/weir/start.sh]
           resources:
             requests: { cpu: 20m, memory: 64Mi }
             limits: { memory: 256Mi }

@@ -10,6 +10,7 @@ configMapGenerator:
   - name: hsflowd
     files:
       - hsflowd.conf
+      - start.sh
 images:
   # Its authors' image; yours may be a mirror of it.
   - name: sflow/host-sflow

@@ -4,7 +4,10 @@
 import { element, notice } from './elements.js';
 
 const commands = [
-  'sudo apt install geoipupdate',
+  '# Debian has the package in contrib.',
+  'grep -ls debian /etc/apt/sources.list /etc/apt/sources.list.d/debian.sources |',
+  "  xargs -r sudo sed -Ei '/contrib/!s/^(deb |Components:).* main/& contrib/'",
+  'sudo apt update && sudo apt install geoipupdate',
   'sudoedit /etc/GeoIP.conf && sudo geoipupdate',
 ];
 const manualURL = '../manual/deploy/docs/console.md#networks-and-countries';

@@ -75,14 +75,16 @@ export function switchCommands(address, port) {
     },
     'Linux host': {
       lines: [
+        'sudo tee /etc/hsflowd.conf <<END',
         'sflow {',
-        '  agent = eth0',
         '  polling = 20',
         `  collector { ip = ${address} udpport = ${port} }`,
-        '  pcap { speed = 1G- }',
+        "$(ls -d /sys/class/net/*/device | cut -d/ -f5 | sed 's/.*/  pcap { dev = & }/')",
         '}',
+        'END',
+        'sudo systemctl enable hsflowd && sudo systemctl restart hsflowd',
       ],
-      note: 'Install Host sFlow, write this to /etc/hsflowd.conf, and start hsflowd. This configuration was not tried.',
+      note: 'Install Host sFlow first. It then samples each NIC, also a virtual one. This configuration was not tried.',
     },
   };
 }

@@ -11,12 +11,16 @@ struct ServiceRecords {
 
     var text: String {
         let owner = "_sflow._udp" + (settings.domain.map { ".\($0)." } ?? "")
-        // A lower number means a higher priority (RFC 2782).
-        let places = settings.collectors.enumerated().map { number, collector in
-            line(owner, "SRV", "\(10 * number) 0 \(collector.port) \(absolute(collector.host))")
-        }
-        let parameters = ["txtvers=1", "sampling=\(settings.rate)", "polling=\(settings.polling)"].map { "\"\($0)\"" }
-        return places.joined() + line(owner, "TXT", parameters.joined(separator: " "))
+        // hsflowd sends to every collector whatever its priority, so the records claim no order.
+        let collectors = settings.collectors.map { line(owner, "SRV", "0 0 \($0.port) \(absolute($0.host))") }
+        let parameters = (["txtvers=1"] + sampling + ["polling=\(settings.polling)"]).map { "\"\($0)\"" }
+        return collectors.joined() + line(owner, "TXT", parameters.joined(separator: " "))
+    }
+
+    /// hsflowd derives the rate of an interface from its speed, unless the ratio is 0. That remains the default.
+    private var sampling: [String] {
+        let isRateSet: Bool = settings.origin(of: \.rate) != .default
+        return ["sampling=\(settings.rate)"] + (isRateSet ? ["sampling.bps_ratio=0"] : [])
     }
 
     private func line(_ owner: String, _ type: String, _ data: String) -> String {
