@@ -21,6 +21,7 @@ extension DatagramIngest {
             sample.sequenceNumber, at: series, subAgentRun: run, datagramIsLate: isLate)
         memory.updated.removeAll(keepingCapacity: true)
         countersRestart = verdict == .restart
+        hasLAGRecord = false
         if countersRestart { shard.dropBaselines(of: agent, source: source) }
         // A late or repeated sample has no newer totals than those stored.
         return verdict != .late && verdict != .duplicate
@@ -30,6 +31,8 @@ extension DatagramIngest {
         if layout == .interfaceCounters { followInterfaceIndex(agent, body) }
         if layout == .hostDescription { SampleNames.noteHostName(of: agent) }
         if layout == .hostAdapters { noteAdapters(body) }
+        if layout == .lagPortStatistics { hasLAGRecord = true }
+        let isLAG: Bool = layout == .interfaceCounters && agent.reports(.aggregate) && retainsLAGType()
         for index in shard.catalogue.structures(of: layout) {
             // All threads share the structures, so their reference counts are rarely in this core's cache.
             Uncounted(shard.catalogue.structures[Int(index)]).with { structure in
@@ -37,10 +40,12 @@ extension DatagramIngest {
                 update(agent, StructureID(index: index), structure, body)
             }
         }
+        if isLAG { setLAGType(ofSource: source) }
         if layout == .interfaceCounters { memory.recording?.notePort(source, of: agent, at: arrival) }
     }
 
     mutating func endCounterSample() {
+        if hasLAGRecord { markLAG(ofMember: source) }
         for (structure, source) in memory.updated {
             shard.test(structure: structure, at: source, of: agent, arrival: arrival)
         }

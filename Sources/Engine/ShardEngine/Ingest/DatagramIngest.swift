@@ -27,7 +27,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     var source = 0
     var sourceClass: UInt32 = 0, sourceIndex: UInt32 = 0
     /// Whether the source's counters have restarted, so that this sample only sets new start values.
-    var countersRestart = false
+    var countersRestart = false, hasLAGRecord = false
     /// Whether anything looks at the current flow sample, and whether it was taken on ingress.
     var isWanted = false
     var isIngress = false
