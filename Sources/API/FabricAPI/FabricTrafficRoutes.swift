@@ -111,11 +111,13 @@ package struct FabricTrafficRoutes: Sendable {
                 + "ports' discard counters are means of the same interval, or those of the latest poll without the "
                 + "history, and are omitted with a filter. Each drop is in the `packetsPerSecond` of one port only. "
                 + "`sampledPacketsPerSecond` counts only the packet samples that are marked as discarded. "
-                + "`portCount` and `flowCount` are the numbers on all pages, or null if only the largest were read.",
+                + "`portCount` and `flowCount` are the numbers on all pages, or null if only the largest were read. "
+                + "What servers drop, and what the sockets of a switch drop, is not the network's: see `droppedBy`.",
             queryParameters: Self.selection + Self.interval(seconds: 60) + [
                 Route.Parameter(
                     "agent", "Only the drops of this agent address.", example: "10.0.1.1", isRepeatable: true,
                     allowsEmpty: false),
+                Route.Parameter("droppedBy", "`network` (default), or `host` for hosts' own drops.", example: "host"),
                 Route.Parameter("maxRows", "Maximum number of ports, and of flows (default 100).", example: "10"),
                 .label, .labelTime,
             ] + Route.Parameter.paging(searching: "the location, the reason or a flow's fields", limit: nil),
@@ -123,6 +125,10 @@ package struct FabricTrafficRoutes: Sendable {
         ) { request in
             let page = try request.page(size: request.count("maxRows", default: 100, max: Self.dropRowsMax))
             let filter = try await trafficFilter(of: request)
+            let droppedBy: String = request.text("droppedBy") ?? "network"
+            guard ["network", "host"].contains(droppedBy) else {
+                throw HTTPProblem.invalidParameter("droppedBy", "droppedBy=\(droppedBy): expected network or host")
+            }
             let listed = try request.agentAddresses()
             let named: AgentSelector = listed.isEmpty ? .all : .listed(addresses: listed, names: [])
             let interval = try request.interval(now: trafficService.now, default: 60)
@@ -132,9 +138,15 @@ package struct FabricTrafficRoutes: Sendable {
             let isPaged = page.hasSearch || request.text("offset") != nil
             let neededRows = isPaged ? Self.dropRowsMax : page.positions.count
             traffic.discardingPortsMax = max(neededRows, traffic.discardingPortsMax)
-            let found = try await trafficService.reader(for: request).drops(
-                in: &traffic, filter: filter, agents: agents, endsNow: request.text("to") == nil)
-            let inventory = await monitor.current(reportingTo: request.completeness).survey.inventory
+            let survey: FabricSurvey = await monitor.current(reportingTo: request.completeness).survey
+            let found: DropSurvey =
+                if droppedBy == "host" {
+                    try await traffic.hostDrops(filter: filter, agents: agents, survey)
+                } else {
+                    try await trafficService.reader(for: request).drops(
+                        in: &traffic, filter: filter, agents: agents, endsNow: request.text("to") == nil, survey)
+                }
+            let inventory = survey.inventory
             let ports = found.drops.portsJSON(inventory, counters: found.counters, seconds: traffic.seconds, page)
             let flows = found.drops.flowsJSON(inventory, page)
             request.warn(about: traffic.caveats)

@@ -40,7 +40,7 @@ enum KeyCatalogue {
                 ("datasource", "2.1"), ("inputifindex", "3"), ("outputifindex", "0"), ("reason", "acl"),
                 ("function", "tcp_v4_rcv"), ("queueindex", "5"), ("hwtrapgroup", "l3_drops"), ("hwtrap", "blackhole"),
                 ("linuxreason", "NO_SOCKET"), ("aclnumber", "12"), ("aclname", "deny"), ("acldirection", "ingress"),
-                ("frames", "1"), ("ipsource", "192.0.2.10"), ("direction", nil),
+                ("frames", "1"), ("ipsource", "192.0.2.10"), ("direction", nil), ("ishostdrop", "true"),
             ]),
         KeyCase(
             name: "queues and times",

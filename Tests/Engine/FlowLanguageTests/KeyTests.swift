@@ -67,6 +67,23 @@ struct KeyTests {
         #expect(reason == "acl")
     }
 
+    @Test(arguments: [
+        ("tcp_old_ack", "", "", true), ("port_unreachable", "", "", true), ("no_buffer_space", "", "", false),
+        ("no_buffer_space", "SOCKET_RCVBUFF", "", true), ("no_buffer_space", "FULL_RING", "tun_net_xmit", false),
+        ("unknown_l4", "", "udp_queue_rcv_one_skb+0x3a/0x500", true), ("acl", "NETFILTER_DROP", "nf_hook_slow", false),
+        ("dst_host_unknown", "OTHERHOST", "", true), ("dst_host_unknown", "", "", false),
+    ])
+    func hostDrops(reason: String, linuxReason: String, function: String, isOfHost: Bool) throws {
+        var sample = Sample((Tag(0, 1042), xdr(linuxReason)), (Tag(0, 1038), xdr(function)))
+        let ofFlowSample = try sample.text("ishostdrop")
+        sample.discarded = DiscardedPacket(
+            sequenceNumber: 1, dataSource: DataSource(classNumber: 0, index: 0), drops: 0, inputIndex: 3,
+            outputIndex: 0, reason: try #require(DiscardReason.code(reason)))
+        let ofNotification = try sample.text("ishostdrop")
+        #expect(ofFlowSample == nil)
+        #expect(ofNotification == String(isOfHost))
+    }
+
     @Test("direction follows the data source")
     func direction() throws {
         var sample = Sample()

@@ -233,6 +233,17 @@ def test_steady_input_discards(directory, rate, expected):
         equal("they are listed", [one["kind"] for one in problems(server)], ["discards"])
 
 
+@pytest.mark.parametrize("reason", [6, pytest.param(9, marks=pytest.mark.exhaustive)], ids=["no route", "reject route"])
+def test_routing_drops_are_no_control_frames(directory, reason):
+    network = Network()
+    for seconds in range(0, 400, 20):
+        network.poll(seconds, "a", 1, received=5000 * seconds, input_discards=8 * seconds)
+    for seconds in range(380):
+        network.notify(seconds, "a", 1, reason)
+    with notifying(network.write(directory / "routing.pcap"), directory, {}) as (_, messages):
+        equal("pages", [page["name"] for page in last_updates(messages)], ["discards"])
+
+
 @pytest.mark.parametrize("load, expected", [(0, []), (20, ["discards"]), (5000, [])], ids=["idle", "quiet", "busy"])
 def test_input_discards_under_a_steady_load(directory, load, expected):
     network = Network()

@@ -116,6 +116,18 @@ class Network:
                 ),
             )
 
+    def notify(self, seconds, switch, port, reason, header=None, linux_reason=None, function=None):
+        """A drop notification, optionally with the records of hsflowd's dropmon."""
+        records = [framed(1, struct.pack(">III", 1, 1018, 4) + opaque(header or frame(1, 2)))]
+        texts = {1042: linux_reason, 1038: function}
+        records += [framed(tag, opaque(text.encode())) for tag, text in texts.items() if text]
+
+        def build():
+            head = struct.pack(">8I", self.number(switch, "drops"), 0, 0, 0, port, 0, reason, len(records))
+            return framed(5, head + b"".join(records))
+
+        self.add(seconds, switch, build)
+
     def cable(self, a, b, macs, **options):
         """A routed link between two (switch, port), with traffic in both directions."""
         self.receive(*a, frame(macs[1], macs[0]), **options)

@@ -148,7 +148,7 @@ scrape_configs:
       "n": ["20"]
       maxFlows: ["20"]
 
-  # Drop notifications. Only one switch reports each drop, so these are summed over all ports.
+  # Drop notifications, without those of hosts. Only one switch reports each drop, so these are summed over all ports.
   - job_name: weir-flows-drops
     <<: *connection
     metrics_path: /app/prometheus/scripts/export.js/flows/ALL/txt
@@ -158,6 +158,7 @@ scrape_configs:
       label: ["reason"]
       value: [frames]
       dropped: ["true"]
+      filter: ["ishostdrop=false&label:agent:tier!=host"]
     static_configs:
       - targets: ["localhost:8008"]
 

@@ -109,7 +109,7 @@ struct CommonKey: BitwiseCopyable {
         case .bytes: CommonKey(.always, .bytes)
         case .frames: CommonKey(.always, .frames)
         case .samplingRate: CommonKey(.always, .samplingRate)
-        case .reason: .absent
+        case .reason, .isHostDrop: .absent
         case .dataSource, .stripped, .requests, .duration: .interpreted
         }
     }

@@ -78,6 +78,7 @@ extension SampleKey where Value == Bool {
     package static var isUnicast: SampleKey { SampleKey(named: "isunicast") }
     package static var isMulticast: SampleKey { SampleKey(named: "ismulticast") }
     package static var isBroadcast: SampleKey { SampleKey(named: "isbroadcast") }
+    package static var isHostDrop: SampleKey { SampleKey(named: "ishostdrop") }
 }
 
 extension SampleKey where Value == Int {

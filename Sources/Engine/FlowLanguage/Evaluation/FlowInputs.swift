@@ -28,7 +28,7 @@ package struct FlowInputs: Sendable {
             .overlay(.dnsType),
             .overlay(.dnsTypeName), .overlay(.dnsClass):
             readsPayload = true
-        case .sample(.requests), .sample(.duration), .routing, .socket: records = .all
+        case .sample(.requests), .sample(.duration), .sample(.isHostDrop), .routing, .socket: records = .all
         case .sample, .link, .ipv4, .ipv6, .transport, .overlay, .fabric, .unknown: break
         case .record(let field): records.insert(field.layout)
         }

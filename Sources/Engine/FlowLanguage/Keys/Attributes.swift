@@ -4,7 +4,7 @@
 /// Facts of the sample itself.
 enum SampleAttribute: UInt8, BitwiseCopyable {
     case agent, dataSource, inputIfIndex, outputIfIndex, direction, reason, stripped
-    case bytes, frames, requests, duration, samplingRate
+    case bytes, frames, requests, duration, samplingRate, isHostDrop
 }
 
 /// Link layer, tags, ARP, MPLS, and the packet as a whole.

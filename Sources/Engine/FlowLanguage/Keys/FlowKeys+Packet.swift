@@ -21,6 +21,10 @@ extension FlowKeys {
                 "reason", .text, .sample(.reason),
                 from: "discarded_packet.reason, flow_sample.output of format 1 (sFlow 5)"),
             FlowKey(
+                "ishostdrop", .boolean, .sample(.isHostDrop),
+                from: "whether a socket or transport protocol of the agent dropped the packet, by discarded_packet.reason (sFlow 5); "
+                    + "extended_linux_drop_reason.reason (1042); extended_function.symbol (1038)"),
+            FlowKey(
                 "bytes", .number, .sample(.bytes),
                 from: "sampled_header.frame_length (1); sampled_ethernet.length (2); sampled_ipv4.length (3); "
                     + "sampled_ipv6.length (4); request and response bytes (2000, 2200, 2201, 2202, 2206)"),

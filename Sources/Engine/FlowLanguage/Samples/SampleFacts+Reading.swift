@@ -57,6 +57,7 @@ extension SampleFacts {
         case .reason:
             if kind == .notification { return text.appendText(DiscardReason.name(reason)) }
             return output.kind == .discarded ? text.appendText(DiscardReason.name(output.value)) : .null
+        case .isHostDrop: return readIsHostDrop(datagram, &text)
         case .stripped: return hasHeader ? .number(stripped) : .null
         case .bytes: return .number(frameLength ?? sum(in: datagram, &text) { $0.bytes })
         case .frames: return isPacket ? .number(1 as UInt8) : .null

@@ -93,6 +93,7 @@ package enum TermInput: Hashable, Sendable {
         case .outputIfIndex: [.kind, .output]
         case .direction: [.direction]
         case .reason: [.kind, .output]
+        case .isHostDrop: [.kind, .output, .records]
         case .stripped: [.stripped]
         case .bytes: [.frameLength]
         case .frames: []

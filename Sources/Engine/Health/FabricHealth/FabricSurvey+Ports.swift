@@ -11,6 +11,9 @@ extension FabricSurvey {
         inventory.indexOfAgent[agent].map { inventory.devices[$0].isHost } ?? false
     }
 
+    /// The agents that forward nothing for the network, so that whatever they drop is their own.
+    package var servers: Set<IPAddress> { attachedServers.union(inventory.devices.lazy.filter(\.isHost).map(\.agent)) }
+
     /// Whether a discovered link ends at the port or at its LAG.
     package func hasDiscoveredLink(_ agent: IPAddress, _ ifIndex: UInt32) -> Bool {
         graph.inventory.endpoint(agent, ifIndex).map { graph.hasConfirmedLink(at: $0) } ?? false

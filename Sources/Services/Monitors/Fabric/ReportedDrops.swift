@@ -12,11 +12,16 @@ struct ReportedDrops {
     let history: HistoryCoordinator
     let report: FabricReport
 
-    private static let policyReasons: Set<String> = ["acl", "bgp_flowspec"]
-    /// A port has accepted the frames whose packets are dropped for these.
+    private static let policyReasons: Set<String> = ["acl", "bgp_flowspec", "comm_admin_prohibited"]
+    /// A port has accepted the frames whose packets are dropped for these. Control frames cause the other reasons of
+    /// layer 3 too, such as `non_routable_packet`, `sip_is_unspecified` and `unknown_l3`.
     private static let routingReasons: Set<String> = [
         "blackhole_route", "blackhole_nexthop", "blackhole_arp_neigh", "unresolved_neigh", "net_unreachable",
-        "host_unreachable", "ttl_exceeded", "pkt_too_big", "frag_needed",
+        "host_unreachable", "ttl_exceeded", "pkt_too_big", "frag_needed", "dst_net_unknown", "dst_net_prohibited",
+        "dst_host_unknown", "dst_host_prohibited", "dst_net_tos_unreachable", "dst_host_tos_unreacheable",
+        "src_route_failed",
+        "src_host_isolated", "host_precedence_violation", "precedence_cutoff", "unknown_l3_exception",
+        "reverse_path_forwarding", "uc_reverse_path_forwarding", "decap_error",
     ]
     /// A full queue counts at the output port.
     private static let queueReasons: Set<String> = ["no_buffer_space", "red"]
@@ -59,10 +64,14 @@ struct ReportedDrops {
     {
         let grouping = Grouping(port, .dropReason) { (port: $0, reason: $1) }
         var query = GroupedQuery(
-            by: grouping, dropped: isNotification, in: max(0, report.time - Self.window)..<report.time + 1)
+            by: grouping, where: isNotification ? SampleKey.isHostDrop.equals(false) : nil, dropped: isNotification,
+            in: max(0, report.time - Self.window)..<report.time + 1)
         query.usesCurrentPorts = true
         query.mode = .ports
-        return try await history.allRows(of: query, at: agents).compactMap { key, flow in
+        // What a server reports has happened behind its port, and does not explain the port's counters.
+        let servers: Set<IPAddress> = agents.isEmpty ? [] : report.survey.servers
+        let switches: [IPAddress] = agents.filter { !servers.contains($0) }
+        return try await history.allRows(of: query, at: switches).compactMap { key, flow in
             guard let ifIndex = key.port.ifIndex, let agent = flow.place?.agent else { return nil }
             return (SwitchPort(agent, ifIndex), key.reason, flow)
         }

@@ -96,7 +96,7 @@ struct FindingDetails {
         if finding.kind == .discards {
             var traffic = RecordedTraffic(reader, worst)
             let agents: AgentSelector = .listed(addresses: [port.agent], names: [])
-            finding.explain(by: try await traffic.drops(filter: nil, agents: agents))
+            finding.explain(by: try await traffic.drops(filter: nil, agents: agents, survey))
         }
         // Counters average a burst over their polling interval.
         if finding.kind.isOfCounter, !finding.isBurst, let found = try await burst(at: port, during: worst) {
@@ -170,9 +170,10 @@ struct FindingDetails {
         let traffic = RecordedTraffic(reader, aligned)
         func time(_ index: Int) -> Int64 { aligned.lowerBound + Int64(index) * step }
         for areNotifications in [true, false] {
-            func rates(_ filter: SampleFilter) async throws -> [Double] {
+            func rates(_ filter: SampleFilter?) async throws -> [Double] {
                 var query = traffic.query(
-                    by: .total, where: filter, dropped: areNotifications, at: .listed(addresses: [agent], names: []))
+                    by: .total, where: areNotifications ? filter.excludingHostDrops : filter,
+                    dropped: areNotifications, at: .listed(addresses: [agent], names: []))
                 query.mode = .sum
                 query.step = step
                 return try await traffic.rows(of: query).first?.flow.points.map { $0 ?? 0 } ?? []

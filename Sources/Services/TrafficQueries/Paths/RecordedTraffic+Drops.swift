@@ -2,8 +2,9 @@
 
 internal import Bytes
 package import FabricHealth
-package import FlowLanguage
+internal import FlowLanguage
 internal import History
+internal import Labels
 internal import MetricCatalogue
 internal import Queries
 internal import QueryDistribution
@@ -39,31 +40,17 @@ struct DropKey {
 }
 
 extension RecordedTraffic {
+    /// The drops of the network: none of a server, and none of the sockets of a switch.
     /// - Parameter counters: of the same interval. With a filter they only locate drops, and are read here if any needs
     ///   that.
-    package mutating func drops(filter: SampleFilter?, agents: AgentSelector = .all, counters: [DiscardRates] = [])
-        async throws
-        -> [Drop]
-    {
-        var drops: [Drop] = []
-        for areNotifications in [true, false] {
-            func read(by grouping: Grouping<DropKey>, count: Int?) async throws -> [Drop] {
-                let rows = try await rows(
-                    by: grouping, where: filter, dropped: areNotifications, at: agents, count: count)
-                return rows.map { key, place, flow in
-                    let output = !areNotifications && key.direction == .egress ? place.ifIndex : key.output.ifIndex
-                    return Drop(
-                        agent: place.agent, input: key.input.ifIndex ?? 0, output: output ?? 0, reason: key.reason,
-                        flow: key.flow
-                    ).counting(flow, areNotifications: areNotifications)
-                }
-            }
-            let flows = try await read(by: DropKey.byFlow, count: HistoryFlowsQuery.countMax)
-            drops += flows
-            if flows.count == HistoryFlowsQuery.countMax {
-                drops += flows.remainders(ofPorts: try await read(by: DropKey.byPort, count: nil))
-            }
-        }
+    mutating func drops(
+        filter: SampleFilter?, agents: AgentSelector = .all, counters: [DiscardRates] = [], _ survey: FabricSurvey
+    ) async throws -> [Drop] {
+        var drops: [Drop] = try await reportedDrops(
+            where: filter.excludingHostDrops, areNotifications: true, at: agents)
+        let servers: Set<IPAddress> = drops.isEmpty ? [] : survey.servers
+        drops.removeAll { servers.contains($0.agent) }
+        drops += try await reportedDrops(where: filter, areNotifications: false, at: agents)
         let unlocated = Set(drops.filter(\.lacksOutput).map(\.agent))
         let outputs = try await outputs(at: unlocated, filter: filter)
         var counters = counters
@@ -79,22 +66,51 @@ extension RecordedTraffic {
         return drops.estimated(seconds: seconds, counters: filter == nil ? counters : [])
     }
 
-    /// What the drops lack of each reason if too many ports have any. Only the reasons and the rates are meaningful.
-    package func dropsAtOtherPorts(than drops: [Drop], filter: SampleFilter?, agents: AgentSelector) async throws
-        -> [Drop]
+    /// The largest by flow, and the remainders of their ports.
+    mutating func reportedDrops(where filter: SampleFilter?, areNotifications: Bool, at agents: AgentSelector)
+        async throws -> [Drop]
     {
-        guard isTruncated, drops.count >= HistoryFlowsQuery.countMax else { return [] }
-        var totals: [Drop] = []
-        for areNotifications in [true, false] {
-            var query = query(by: Grouping<String>(.dropReason), where: filter, dropped: areNotifications, at: agents)
-            query.mode = .sum
-            query.count = HistoryFlowsQuery.countMax
-            for (reason, flow) in try await rows(of: query) {
-                let drop = Drop(agent: IPAddress(v4: 0), input: 0, output: 0, reason: reason, flow: .unknown)
-                totals.append(drop.counting(flow, areNotifications: areNotifications))
+        func read(by grouping: Grouping<DropKey>, count: Int?) async throws -> [Drop] {
+            let rows = try await rows(by: grouping, where: filter, dropped: areNotifications, at: agents, count: count)
+            return rows.map { key, place, flow in
+                let output = !areNotifications && key.direction == .egress ? place.ifIndex : key.output.ifIndex
+                return Drop(
+                    agent: place.agent, input: key.input.ifIndex ?? 0, output: output ?? 0, reason: key.reason,
+                    flow: key.flow
+                ).counting(flow, areNotifications: areNotifications)
             }
         }
-        return drops.remainders(ofReasons: totals).estimated(seconds: seconds, counters: [])
+        let flows = try await read(by: DropKey.byFlow, count: HistoryFlowsQuery.countMax)
+        guard flows.count == HistoryFlowsQuery.countMax else { return flows }
+        let ports = try await read(by: DropKey.byPort, count: nil)
+        hasManyDrops = true
+        return flows + flows.remainders(ofPorts: ports)
+    }
+
+    /// What the drops lack of each reason if too many ports have any. Only the reasons and the rates are meaningful.
+    func dropsAtOtherPorts(than drops: [Drop], filter: SampleFilter?, agents: AgentSelector, _ survey: FabricSurvey)
+        async throws -> [Drop]
+    {
+        guard isTruncated, hasManyDrops else { return [] }
+        var totals = try await totalsByReason(where: filter.excludingHostDrops, areNotifications: true, at: agents)
+        totals += try await totalsByReason(where: filter, areNotifications: false, at: agents)
+        var known: [Drop] = drops
+        if let servers = agents.restricted(toServersOf: survey) {
+            known += try await totalsByReason(where: filter.excludingHostDrops, areNotifications: true, at: servers)
+        }
+        return known.remainders(ofReasons: totals).estimated(seconds: seconds, counters: [])
+    }
+
+    private func totalsByReason(where filter: SampleFilter?, areNotifications: Bool, at agents: AgentSelector)
+        async throws -> [Drop]
+    {
+        var query = query(by: Grouping<String>(.dropReason), where: filter, dropped: areNotifications, at: agents)
+        query.mode = .sum
+        query.count = HistoryFlowsQuery.countMax
+        return try await rows(of: query).map { reason, flow in
+            Drop(agent: IPAddress(v4: 0), input: 0, output: 0, reason: reason, flow: .unknown)
+                .counting(flow, areNotifications: areNotifications)
+        }
     }
 
     /// Of the largest flows, which are those that fill queues.
@@ -137,6 +153,20 @@ extension RecordedTraffic {
                 agent: $0.agent, ifIndex: $0.ifIndex, input: $0.rates[DiscardCounter.input.rawValue],
                 output: $0.rates[DiscardCounter.output.rawValue], seconds: $0.seconds)
         }
+    }
+}
+
+extension SampleFilter? {
+    /// For drop notifications.
+    var excludingHostDrops: SampleFilter { SampleKey.isHostDrop.equals(false).and(self) }
+}
+
+extension AgentSelector {
+    /// nil if it selects no server.
+    func restricted(toServersOf survey: FabricSurvey) -> AgentSelector? {
+        let servers: [IPAddress] = survey.servers.filter(mayInclude)
+        guard !servers.isEmpty else { return nil }
+        return restricted(to: PortRestriction(ports: Dictionary(uniqueKeysWithValues: servers.map { ($0, .all) })))
     }
 }
 

@@ -21,6 +21,8 @@ package struct RecordedTraffic {
     let interval: Range<Int64>
     package private(set) var isDisabled = false
     var isTruncated = false
+    /// Whether more flows have drops than a query returns.
+    var hasManyDrops: Bool = false
     /// nil before the first query.
     private var recorded: (seconds: Double, hasGaps: Bool, oneIn: Int)?
     /// What the samples lack, by the first query that showed any loss. Later queries cover fewer agents.
@@ -140,7 +142,8 @@ package struct RecordedTraffic {
         }
         for filter in filters where !scanned.contains(where: { $0.definition.filter == filter.text }) {
             // Drops come first. They are rare, so theirs is the finest scan, which the others then share.
-            for dropped in [true, false] { add(query(by: DropKey.byFlow, where: filter, dropped: dropped)) }
+            add(query(by: DropKey.byFlow, where: Optional(filter).excludingHostDrops, dropped: true))
+            add(query(by: DropKey.byFlow, where: filter))
             add(query(by: HopKey.grouping, counting: .bytes, where: filter), count: branchesMax.map { $0 + 1 })
         }
         for query in history.sharingScan(queries) {
@@ -157,11 +160,12 @@ package struct RecordedTraffic {
             survey.neighbor(of: $0, $1)
         }
         // A trace cannot restore the samples that the history has deleted.
-        let hasReadAll = scanned.filter { $0.definition.filter == filter.text }
+        let ownFilters: [String?] = [filter.text, Optional(filter).excludingHostDrops.text]
+        let hasReadAll = scanned.filter { ownFilters.contains($0.definition.filter) }
             .allSatisfy { $0.result.isFinest && !$0.result.isTruncated }
         let isDownsampled = recorded?.oneIn ?? 1 > 1 && !hasReadAll
         let limit = branchesMax ?? .max
-        let coarse = try await drops(filter: filter)
+        let coarse = try await drops(filter: filter, survey)
         var needsTracing: Bool { isDownsampled && !trace.frontier.isEmpty && trace.samples.count <= limit }
         guard needsTracing else {
             return try await limitedPath(trace.samples, drops: coarse, isCut: false, filter: filter, survey)
@@ -169,7 +173,7 @@ package struct RecordedTraffic {
         while needsTracing {
             trace.add(try await pathSamples(where: filter, at: .listed(addresses: trace.frontier, names: [])))
         }
-        let traced = try await drops(filter: filter, agents: .listed(addresses: trace.visited, names: []))
+        let traced = try await drops(filter: filter, agents: .listed(addresses: trace.visited, names: []), survey)
         let read = Set(traced.map(\.agent))
         return try await limitedPath(
             trace.samples, drops: traced + coarse.filter { !read.contains($0.agent) }, isCut: trace.isTruncated,

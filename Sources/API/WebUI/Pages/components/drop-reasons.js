@@ -22,6 +22,7 @@ const explanations = new Map(Object.entries({
   blackhole_route: 'Matched a discard route',
   net_unreachable: 'No route',
   dst_net_unknown: 'No route',
+  dst_net_prohibited: 'Matched a reject route',
   unresolved_neigh: 'ARP or neighbor discovery failed',
   ingress_vlan_filter: 'The VLAN is not allowed on the input port',
   vlan_tag_mismatch: 'Unexpected VLAN tagging',

@@ -3,7 +3,10 @@
 
 import { scaled } from '../format.js';
 import { isIP } from '../data/addresses.js';
+import { get } from '../data/api.js';
 import { keyOf } from '../data/fabric.js';
+import { loadHostsOf } from '../data/hosts.js';
+import { range } from '../data/time-range.js';
 import { pathURL } from '../data/urls.js';
 import {
   exported,
@@ -18,6 +21,7 @@ import {
 import { amountColumns, noReasons, reasonColumn } from './drop-reasons.js';
 import { element, notice } from './elements.js';
 import { tunnelText, valueText } from './mentions.js';
+import { refresh } from './refresh.js';
 
 /** @typedef {import('../data/fabric.js').Location} Location */
 /** @typedef {import('./drop-reasons.js').Reason} Reason */
@@ -57,9 +61,9 @@ export const dropPortTable = (place) =>
   });
 
 /** @param {HTMLElement} place @param {number} limit @returns {import('./columns.js').Table<DroppedFlow>} */
-export const dropFlowTable = (place, limit) =>
+export const dropFlowTable = (place, limit, label = 'Dropped flows') =>
   table(place, {
-    label: 'Dropped flows',
+    label,
     limit,
     empty: noReasons,
     key: (/** @type {DroppedFlow} */ row) =>
@@ -80,3 +84,21 @@ export const dropFlowTable = (place, limit) =>
         isIP(source) && element('a', { class: 'path', href: pathURL(source, destination) }, 'Path')),
     ],
   });
+
+/**
+ * Fills a panel with the flows that hosts have dropped themselves, and hides it while there are none.
+ * @param {HTMLElement} panel @param {HTMLElement} place @param {() => {filter?: string}} selection
+ */
+export function showHostDrops(panel, place, selection) {
+  const rows = dropFlowTable(place, 5, 'Flows dropped by hosts');
+  refresh(panel, async (signal) => {
+    const { flows } = await get(
+      'fabric/drops/json',
+      { droppedBy: 'host', ...selection(), ...range.parameters },
+      signal,
+    );
+    await loadHostsOf(flows);
+    panel.hidden = flows.length === 0;
+    rows.show(flows);
+  }, { interval: 15_000 });
+}

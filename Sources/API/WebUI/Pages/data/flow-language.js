@@ -145,3 +145,6 @@ const units = new Map(Object.entries({
 
 /** Any other value of a definition is its own unit. @param {string} [name] */
 export const unitOf = (name = 'bits') => units.get(name) ?? { value: name, scale: 1, symbol: '' };
+
+/** Selects the drop notifications of the network: none of a server, and none of the sockets of a switch. */
+export const networkDrops = 'ishostdrop=false&label:agent:tier!=host';

@@ -5,6 +5,7 @@ import { scaled } from '../format.js';
 import { showCurl } from '../frame.js';
 import { ServerError } from '../server.js';
 import { get, withQuery } from '../data/api.js';
+import { networkDrops } from '../data/flow-language.js';
 import { portHistory } from '../data/history.js';
 import { loadHostsOf } from '../data/hosts.js';
 import { setBandScope } from '../data/incidents.js';
@@ -12,7 +13,7 @@ import { labelsInUse } from '../data/label-values.js';
 import { hasScope } from '../data/scope.js';
 import { range } from '../data/time-range.js';
 import { dropReasonTable } from '../components/drop-reasons.js';
-import { dropFlowTable, dropPortTable } from '../components/drop-tables.js';
+import { dropFlowTable, dropPortTable, showHostDrops } from '../components/drop-tables.js';
 import { byId, render } from '../components/elements.js';
 import { legendEntry } from '../components/heat-map.js';
 import { caveats, RangeChart } from '../components/range-chart.js';
@@ -55,7 +56,12 @@ refresh(byId('counters'), async (signal) => {
       colour: `--c${index}`,
       values: points,
     })),
-    { metrics, where, statistic: 'sum', flows: { keys: ['reason'], unit: 'frames', dropped: true } },
+    {
+      metrics,
+      where,
+      statistic: 'sum',
+      flows: { keys: ['reason'], filter: networkDrops, unit: 'frames', dropped: true },
+    },
   );
   render(byId('counters-note'), `Sum of the counters of all ${where && 'current '}ports. `, caveats(counters));
 }, { interval: 10_000 });
@@ -82,3 +88,5 @@ refresh(byId('details'), async (signal) => {
   render(byId('reasons-note'), reasonsNote(drops.history));
   showCurl([['Drops', path]]);
 }, { interval: 5_000 });
+
+showHostDrops(byId('by-hosts'), byId('host-flows'), () => ({}));

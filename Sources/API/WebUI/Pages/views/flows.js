@@ -9,7 +9,7 @@ import { isIP } from '../data/addresses.js';
 import { get } from '../data/api.js';
 import { countryKey, dimensionOf, keyTitled, networkKey, offerLabels } from '../data/dimensions.js';
 import { explorerState } from '../data/explorer-state.js';
-import { allOf, keyAt, shortKey, shortKeys, splitKeys, vniKey } from '../data/flow-language.js';
+import { allOf, keyAt, networkDrops, shortKey, shortKeys, splitKeys, vniKey } from '../data/flow-language.js';
 import { definitionOf, flowsPath, isCount } from '../data/flows.js';
 import { setBandScope } from '../data/incidents.js';
 import { knownLabels } from '../data/label-values.js';
@@ -62,7 +62,13 @@ const standardPresets = {
   Countries: { keys: countryKey('source') },
   Workloads: { keys: 'sourceworkload,destinationworkload' },
   'Fan-out': { keys: 'source', unit: hostCount },
-  Drops: { keys: 'reason,agent,source,destination', unit: 'frames', mode: 'sum', dropped: 'true' },
+  Drops: {
+    keys: 'reason,agent,source,destination',
+    filter: networkDrops,
+    unit: 'frames',
+    mode: 'sum',
+    dropped: 'true',
+  },
   RoCE: { keys: 'source,destination,ibbtopname', filter: 'udpdestinationport=4791' },
 };
 

@@ -15,7 +15,7 @@ import { range } from '../data/time-range.js';
 import { tunnelsOf } from '../data/tunnels.js';
 import { pageURL, parameter, switchURL } from '../data/urls.js';
 import { locationColumn, table, timeColumn, viewColumn, wide } from '../components/columns.js';
-import { dropFlowTable } from '../components/drop-tables.js';
+import { dropFlowTable, showHostDrops } from '../components/drop-tables.js';
 import { badge, byId, element, notice, render, setTitle } from '../components/elements.js';
 import { FlowPanel } from '../components/flow-panel.js';
 import { showIncidentsInRange } from '../components/incident-table.js';
@@ -245,6 +245,7 @@ if (isIP(address) || isMAC(address)) {
     await loadHostsOf(flows);
     drops.show(flows);
   }, { interval: 15_000 });
+  showHostDrops(byId('by-hosts'), byId('host-flows'), () => ({ filter: filterAt(bothEnds, true) }));
 } else {
   render(byId('main'), notice('No host is selected.', 'Search for an IP or MAC address.'));
 }

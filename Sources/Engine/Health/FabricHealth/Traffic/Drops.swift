@@ -38,6 +38,7 @@ package struct Drop: Sendable {
     private static let queueCauses = ["no_buffer_space": "queue full", "red": "early drop (WRED)"]
     private static let otherCauses = [
         "acl": "denied by an ACL", "ttl_exceeded": "TTL exceeded", "pkt_too_big": "larger than the MTU",
+        "net_unreachable": "no route", "dst_net_unknown": "no route", "dst_net_prohibited": "rejected by a route",
         unknownReason: "the switch reports no reason; check its filters and VLANs",
     ]
 
@@ -49,6 +50,13 @@ package struct Drop: Sendable {
     }
 
     package var lacksOutput: Bool { isEgress && output == 0 }
+
+    /// The same drop by a host, whose full buffer is no output queue.
+    package var atInput: Drop {
+        var drop: Drop = self
+        drop.isEgress = false
+        return drop
+    }
 
     var port: UInt32? { isEgress ? (output != 0 ? output : nil) : input != 0 ? input : nil }
 }
