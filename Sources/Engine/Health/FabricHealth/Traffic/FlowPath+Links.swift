@@ -18,8 +18,11 @@ extension FlowPath {
     /// Where the traffic comes from or goes to a place that is unknown. The ifIndex is 0 if no sample names a cable.
     private typealias LooseEnd = (port: SwitchPort, hop: Int)
 
-    /// Whether the roles of ports can change the result: a switch that no link leads to may follow another one.
+    /// Whether the roles of ports can change the result: a switch that no link leads to may follow another one, and
+    /// a hypervisor may precede or follow its switch.
     package var dependsOnRoles: Bool {
+        let forwarded: [Ports] = branches.map(\.ports).filter { $0.input != 0 && $0.output != 0 }
+        if forwarded.contains(where: { survey.isServer($0.agent) }) { return true }
         let atSwitches: [Branch] = branches.filter { !survey.isServer($0.ports.agent) }
         let all: [LooseEnd] = atSwitches.map { (SwitchPort($0.ports.agent, $0.ports.input), $0.hop) }
         return !Self.inputs(all.filter { !hasLink($0.port.agent, $0.port.ifIndex) }, following: all).isEmpty

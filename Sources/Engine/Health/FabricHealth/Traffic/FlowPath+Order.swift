@@ -1,5 +1,6 @@
 // Numbers the hops of a path: by the graph's links, by TTL where it has none, and by the sides of their ports where
 // bridges leave the TTL unchanged. Switches with the same number are alternatives, which share the traffic.
+// A server with an agent is a hop of its own, before or after its switches.
 
 internal import AgentRecords
 internal import Bytes
@@ -9,11 +10,14 @@ extension FlowPath {
     /// Ends the search in a forwarding loop. A round settles at least one hop.
     private static let roundsMax: Int = 64
 
+    private enum Stage: Comparable { case sending, switching, receiving }
+
     mutating func numberHops() {
         let routers: [Int?] = branches.map(\.routers)
         let fewest: Int = routers.compactMap(\.self).min() ?? 0
         let byTTL: [Int] = routers.map { 1 + ($0 ?? fewest) - fewest }
         let links = BranchLinks(self)
+        let stages: [Stage?] = self.stages
         var hops: [Int] = byTTL
         var earliest: [Int] = byTTL.map { _ in 1 }
         // The links of a loop, or of many flows together, form a cycle and never settle.
@@ -21,9 +25,12 @@ extension FlowPath {
         for _ in 0..<Self.roundsMax {
             let previous: [Int?] = links.previousHops(hops)
             // Bridges do not change the TTL, but postpone all later hops.
-            let latest = Dictionary(zip(routers, hops).filter { $0.0 != nil }, uniquingKeysWith: max)
+            var latest: [Int: Int] = [:]
+            for case (let index, let count?) in routers.enumerated() where stages[index] != .receiving {
+                latest[count] = max(latest[count, default: 0], hops[index])
+            }
             let next: [Int] = hops.indices.map { index in
-                let before: Int? = previous[index] ?? routers[index].flatMap { latest[$0 - 1] }
+                let before: Int? = previous[index] ?? routers[index].flatMap { Self.hop(before: $0, in: latest) }
                 return max(earliest[index], before.map { $0 + 1 } ?? byTTL[index])
             }
             guard next == hops else {
@@ -31,11 +38,51 @@ extension FlowPath {
                 continue
             }
             settled = hops
-            let later: [Int] = firstBranchesInSeries(hops, unordered: previous.map { $0 == nil })
+            var later: [Int] = Self.firstBranchesOfLaterStages(hops, stages)
+            if later.isEmpty { later = firstBranchesInSeries(hops, unordered: previous.map { $0 == nil }) }
             if later.isEmpty { break }
             for index in later { earliest[index] = hops[index] + 1 }
         }
         for index in branches.indices { branches[index].hop = settled[index] }
+    }
+
+    /// Routers without samples leave a gap.
+    /// - Parameter latest: the last hop after each number of routers.
+    private static func hop(before routers: Int, in latest: [Int: Int]) -> Int? {
+        let nearest = latest.filter { $0.key < routers }.max { $0.key < $1.key }
+        return nearest.map { $0.value + routers - 1 - $0.key }
+    }
+
+    /// By branch; nil at a server that may be anywhere on the path, such as a router.
+    private var stages: [Stage?] {
+        let own: [Stage?] = branches.map(stage(of:))
+        let byAgent = Dictionary(zip(branches.map(\.ports.agent), own)) { $0 == $1 ? $0 : nil }
+        // Where a router's samples name only one port each, it seems to send some packets and to receive others.
+        return zip(branches, own).map { branch, stage in
+            branch.ports.input != 0 && branch.ports.output != 0 ? stage : byAgent[branch.ports.agent] ?? nil
+        }
+    }
+
+    private func stage(of branch: Branch) -> Stage? {
+        guard survey.isServer(branch.ports.agent) else { return .switching }
+        return switch (branch.ports.input != 0, branch.ports.output != 0, branch.sides.input, branch.sides.output) {
+        case (false, true, _, _): .sending
+        case (true, false, _, _): .receiving
+        // A hypervisor forwards between its guests and its uplink.
+        case (true, true, .edge, .transit): .sending
+        case (true, true, .transit, .edge): .receiving
+        default: nil
+        }
+    }
+
+    /// The branches of the lowest hop that has several stages, except for those of its first stage.
+    private static func firstBranchesOfLaterStages(_ hops: [Int], _ stages: [Stage?]) -> [Int] {
+        for (_, hop) in Dictionary(grouping: hops.indices, by: { hops[$0] }).ordered(by: { $0.key < $1.key }) {
+            guard let first = hop.compactMap({ stages[$0] }).min() else { continue }
+            let later: [Int] = hop.filter { stages[$0] ?? first > first }
+            if !later.isEmpty { return later }
+        }
+        return []
     }
 
     /// The branches of the lowest hop that follow another switch of that hop.

@@ -27,8 +27,8 @@ package struct PathVerdict: Sendable {
 
     let survey: FabricSurvey
     private var portSet: Set<Port> = []
-    /// The switches of each hop, and those whose ports on the path have counters.
-    private let switchesOfHops: [[IPAddress]]
+    /// The switches and servers of each hop, and those whose ports on the path have counters.
+    private let agentsOfHops: [[IPAddress]]
     var checked: Set<IPAddress> = []
     var timelines: [Port: PortTimeline] = [:]
     /// The rate of the traffic; nil for a link, all of whose traffic counts.
@@ -73,11 +73,10 @@ package struct PathVerdict: Sendable {
         let hops = Set(steps.map(\.hop))
         let agents = Set(steps.map(\.agent))
         let inventory = survey.inventory
-        switchesOfHops = Dictionary(grouping: steps.filter { !path.survey.isServer($0.agent) }, by: \.hop).values.map {
-            $0.map(\.agent)
-        }
+        agentsOfHops = Dictionary(grouping: steps, by: \.hop).values.map { $0.map(\.agent) }
         var unsampled: [Int] = []
         var uncompared: [String] = []
+        let firstSwitchHop: Int = steps.first { !path.survey.isServer($0.agent) }?.hop ?? 1
         for step in steps {
             let isServer = survey.isServer(step.agent)
             for (ifIndex, isOutput) in [(step.input, false), (step.output, true)] {
@@ -101,7 +100,7 @@ package struct PathVerdict: Sendable {
                         }
                     }
                 }
-                if !isOutput, !isServer, step.hop > 1, survey.switchLinkEnd(at: end) == nil {
+                if !isOutput, !isServer, step.hop > firstSwitchHop, survey.switchLinkEnd(at: end) == nil {
                     uncompared.append(inventory.location(end).description)
                 }
             }
@@ -180,7 +179,7 @@ package struct PathVerdict: Sendable {
     /// Has both directions of a link's ports, and no traffic of its own.
     package init(_ link: LinkDetails, _ survey: FabricSurvey) {
         self.survey = survey
-        switchesOfHops = []
+        agentsOfHops = []
         isTruncated = false
         if link.name != nil, link.ends.count == 1 { unchecked.append("No agent reports the other end of this link") }
         for port in link.ends.flatMap(\.ports) {
@@ -230,18 +229,22 @@ package struct PathVerdict: Sendable {
         return listed.joined(separator: ", ") + rest
     }
 
-    private var checkedHopCount: Int { switchesOfHops.count { $0.allSatisfy(checked.contains) } }
+    private var switchesOfHops: [[IPAddress]] {
+        agentsOfHops.map { agents in agents.filter { !survey.isServer($0) } }.filter { !$0.isEmpty }
+    }
+
+    private var hasCheckedSwitches: Bool { switchesOfHops.contains { $0.allSatisfy(checked.contains) } }
 
     package var status: Status {
         guard findings.isEmpty else { return .problem }
         let isFollowed = !hasGap && blindSwitch == nil && !isTruncated && !isUntraceable
         let isConclusive = isFollowed && silence == nil && survey.isComplete
-        let hasCounters = isOfLink ? !checked.isEmpty : checkedHopCount > 0
+        let hasCounters = isOfLink ? !checked.isEmpty : hasCheckedSwitches
         return hasCounters && isConclusive ? .ok : .unknown
     }
 
     package var summary: String {
-        let count = switchesOfHops.count
+        let count = agentsOfHops.count
         let hops = "\(count) hop\(count == 1 ? "" : "s")"
         if let first = findings.first { return first.summary }
         if !survey.isComplete { return "Some shards do not respond, so the path cannot be checked" }
@@ -264,7 +267,8 @@ package struct PathVerdict: Sendable {
             let names: String = unlinkedSwitches.map(name).ordered().enumeration
             return "The links between \(names) are unknown, so they cannot be checked for loss: \(Self.linkAdvice)"
         }
-        if checkedHopCount == 0 { return "No drops were reported on \(hops), but there are no port counters to check" }
+        if !hasCheckedSwitches { return "No drops were reported on \(hops), but there are no port counters to check" }
+        let checkedHopCount: Int = agentsOfHops.count { $0.allSatisfy(checked.contains) }
         let share = checkedHopCount < count ? "\(checkedHopCount) of " : ""
         return
             "No loss or congestion found on \(share)\(hops)\(isPartial ? ", but part of the path was not sampled" : "")"
