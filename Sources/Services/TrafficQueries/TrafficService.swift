@@ -29,6 +29,7 @@ package final class TrafficService: Sendable {
     let checks: BackgroundChecks<AccuracyCheck> = BackgroundChecks()
     let balances: ResultCache<BalanceCheck.Subject, [UnsampledTraffic.Imbalance]> = ResultCache(countMax: 256)
     let endpointChoices: ResultCache<EndpointChoice, Bool> = ResultCache(countMax: 256)
+    let publicAddresses: ResultCache<TranslationSearch, [String]> = ResultCache(countMax: 64)
     private let queries: QueryCoordinator
 
     /// For the checks on which a response depends, and for which it waits.

@@ -174,8 +174,7 @@ extension HistoryFlows {
         if isInconclusive { found.append(.nothingFound(below: upperBound)) }
         if matchesOnlyRepeats { found.append(.onlyRepeats) }
         if oneIn > 1, query.definition.value.hasPrefix("count:") { found.append(.downsampledCounts) }
-        let hasNAT = (query.schedule.periods + query.schedule.windows).contains(where: \.rules.hasAddressTranslation)
-        return found + (uncertainty?.caveats(hasNAT: hasNAT) ?? [])
+        return found + (uncertainty?.caveats(hasNAT: query.hasAddressTranslation) ?? [])
     }
 }
 

@@ -36,6 +36,16 @@ struct CountingMatch: Equatable, Sendable {
         scope = CountingScope(agents: query.agents, source: query.source)
         defaults = RowKey(keys.map { $0.packedDefault ?? [] })
     }
+
+    /// All samples of the query's agents that meet a condition, whatever its own filter.
+    init(_ query: HistoryFlowsQuery, where condition: SampleFilter) {
+        var definition = FlowDefinition(where: condition)
+        definition.traits = query.definition.traits
+        self.definition = definition
+        hasAllRows = true
+        scope = CountingScope(agents: query.agents, source: query.source)
+        defaults = RowKey([])
+    }
 }
 
 final class MatchingInference: Sendable {

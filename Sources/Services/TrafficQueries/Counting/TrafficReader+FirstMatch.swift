@@ -67,10 +67,7 @@ extension TrafficReader {
 }
 
 extension HistoryFlowsQuery {
-    fileprivate var mayMatchBehindNAT: Bool {
-        let hasNAT = (schedule.periods + schedule.windows).contains(where: \.rules.hasAddressTranslation)
-        return hasNAT && definition.filterInputs.contains(.ipAddresses)
-    }
+    fileprivate var mayMatchBehindNAT: Bool { hasAddressTranslation && definition.filterInputs.contains(.ipAddresses) }
 }
 
 extension HistoryFlows {
@@ -84,6 +81,14 @@ extension HistoryFlows {
     func clearlyExceeds(_ other: HistoryFlows) -> Bool {
         totalOfRows - samplingMargin > other.totalOfRows + other.samplingMargin
     }
+
+    /// Whether it has the packets of a total of other samples, apart from the few that a firewall always discards.
+    func accountsFor(_ usual: HistoryFlows) -> Bool {
+        guard let least = usual.range?.lowerBound else { return false }
+        return totalOfRows + samplingMargin >= (1 - Self.discardedShareMax) * least - usual.samplingMargin
+    }
+
+    private static let discardedShareMax: Double = 0.05
 
     private var rows: [HistoryFlow] { flows + [other].compactMap(\.self) }
     private var totalOfRows: Double { rows.reduce(0) { $0 + $1.total } }

@@ -89,7 +89,7 @@ extension RowRules {
 }
 
 extension HistoryFlowsQuery {
-    fileprivate func applying(_ periods: [CountingPeriod]) -> HistoryFlowsQuery {
+    func applying(_ periods: [CountingPeriod]) -> HistoryFlowsQuery {
         var query: HistoryFlowsQuery = self
         query.schedule = schedule.overridden(by: periods)
         // An open chart with the same definition has the counts of the usual rules.

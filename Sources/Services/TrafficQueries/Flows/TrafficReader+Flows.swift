@@ -75,6 +75,20 @@ extension TrafficReader {
             query.definition.traits = try await traits(for: definitions, in: query.interval)
         }
         let counted = try await withCountingRules(query)
+        let results: [TrafficResult] = try await atFirstMatches(counted, separatesRows: separatesRows, runVariants)
+        guard variants(query)[0].groupsByReceivingHost, let inside = try await insideTranslation(counted) else {
+            return results
+        }
+        let ofHosts: [TrafficResult] = try await atFirstMatches(inside, separatesRows: separatesRows, runVariants)
+        // Packets that are not seen inside, such as a flood that ends at the firewall, have no other receiver.
+        return ofHosts[0].result.accountsFor(results[0].result) ? ofHosts : results
+    }
+
+    /// Counts each packet at the first port where it matches.
+    /// - Parameter counted: with its counting rules.
+    private func atFirstMatches(_ counted: HistoryFlowsQuery, separatesRows: Bool, _ runVariants: FlowRunner)
+        async throws -> [TrafficResult]
+    {
         if separatesRows, let found = try await withoutLaterValues(counted, runVariants) { return [found] }
         var (chosen, results) = (counted, try await runVariants(counted))
         if let matching = try await atMatchingPorts(counted, giving: results[0].result) {

@@ -35,7 +35,7 @@ struct RuleCompiler {
         traffic = inference.traffic
         isTransit = inference.traits.ports.map(\.isTransit)
         rules.transitPorts = inference.traits.transit
-        rules.hasAddressTranslation = inference.translation.exits != nil
+        rules.hasAddressTranslation = inference.translation.exits != nil || traffic.hasTranslatingAgent
         rules.localNetworks = traffic.localNetworks
         rules.foreignSubnets = traffic.foreignSubnets
         for port in traffic.ports where port.duplicates == .hairpins {

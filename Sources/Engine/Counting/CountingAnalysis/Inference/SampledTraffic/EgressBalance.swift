@@ -81,5 +81,5 @@ struct EgressBalance {
 }
 
 extension PacketIdentity {
-    fileprivate var isFromNearby: Bool { position.routersPassed <= PathJudge.nearbyRoutersMax }
+    var isFromNearby: Bool { position.routersPassed <= PathJudge.nearbyRoutersMax }
 }

@@ -28,6 +28,8 @@ struct SampledTraffic {
     private(set) var observations: [SourceObservation] = []
     /// The indices into `observations` of each source address.
     private(set) var sources: [Range<Int>] = []
+    /// Whether an agent is a NAT. Its translated packets are duplicates, so the later steps do not see them.
+    private(set) var hasTranslatingAgent: Bool = false
 
     /// The number of expected samples from which their absence shows that a port does not sample the packets. Chance
     /// explains it with a probability of e^-6, which is less than 0.3 %.
@@ -56,7 +58,19 @@ struct SampledTraffic {
 
         // The egress samples show which ports sample in both directions, so they are removed last.
         halveHairpins(at: DoubledHairpins.ports(in: self))
+        hasTranslatingAgent = findsTranslatedDuplicates()
         rows.removeAll { [ports, portClasses] row in ports[portClasses[row.portClass].port].repeatsIngress }
+    }
+
+    /// A public address receives packets, but is the source only of egress samples.
+    private func findsTranslatedDuplicates() -> Bool {
+        var senders: [UInt32: Int] = [:]
+        for row in rows where port(of: row).repeatsIngress && row.packet.isFromNearby {
+            senders[row.packet.sender, default: 0] += row.volume.samples
+        }
+        var busy: Set<UInt32> = Set(senders.filter { $0.value >= 3 * Self.conclusiveSamples }.keys)
+        for row in rows where !busy.isEmpty && !port(of: row).repeatsIngress { busy.remove(row.packet.sender) }
+        return !busy.isEmpty && rows.contains { busy.contains($0.packet.destination) }
     }
 
     /// The two samples of a hairpin look alike, so neither can be removed.
