@@ -85,7 +85,7 @@ package struct IncidentRoutes: Sendable {
                     "maxIncidents", "Maximum number of incidents; the most severe are listed, by time (default: all).",
                     example: "100"),
                 Route.Parameter("brief", "true omits `symptoms` and `severities`.", example: "true"),
-            ] + Route.Parameter.paging(searching: "the summary", limit: nil) + [.label],
+            ] + Route.Parameter.paging(searching: "the summary", limit: nil) + [.label, .labelTime],
             answer: .json(
                 schema: #"{"type":"object","properties":{"incidents":{"type":"array"},"changes":{"type":"array"}}}"#),
             problems: [400: "invalid parameter"]
@@ -98,9 +98,13 @@ package struct IncidentRoutes: Sendable {
                 request.warnings.add(.missingIncidents, "stored incidents are missing: they are loading or damaged")
             }
             let page = try request.page(size: request.count("maxIncidents", default: 1_000_000, max: 1_000_000))
-            let scope = try await labels.scope(of: request)
+            let dated: DatedScope? = try await labels.datedScope(of: request, during: period)
+            let scope: LabelScope = if let dated { dated.atAnyTime } else { try await labels.scope(of: request) }
             let matching = try select(found.incidents, request).filter { page.matches([$0.summary]) }
-                .filter { $0.matches(scope.selector, in: scope.table) }
+                .filter { incident in
+                    dated.map { incident.matches($0, current: scope.table) }
+                        ?? incident.matches(scope.selector, in: scope.table)
+                }
                 .withEffectsAsSymptoms
             if request.text("agent") != nil || !scope.isEverything {
                 request.warnAboutLostLocations(of: found.incidents)

@@ -33,7 +33,7 @@ extension FabricRoutes {
                 Route.Parameter("from", "With `to`, the start of the interval, as in `/history`.", example: "-1h"),
                 Route.Parameter(
                     "to", "Use the incidents of an interval, without load, silence or failed links.", example: "-1s"),
-                .label,
+                .label, .labelTime,
             ] + Route.Parameter.paging(searching: "the name or address of a switch"),
             answer: .object, problems: [400: "invalid parameter"]
         ) { request in
@@ -43,7 +43,9 @@ extension FabricRoutes {
             let past = request.text("to") == nil ? nil : try request.interval(now: now)
             let report = await monitor.current(reportingTo: request.completeness)
             if !names.isEmpty { _ = try await labels.table(for: request) }
-            let scope = try await labels.scope(of: request)
+            let dated: DatedScope? = try await labels.datedScope(
+                of: request, during: past, reading: names + [FabricMap.tierLabel])
+            let scope: LabelScope = if let dated { dated.atAnyTime } else { try await labels.scope(of: request) }
             var states = report.survey.switchStates { scope.contains($0, port: $1) }
             let found = await alerts.incidents(in: past ?? now.nanoseconds..<Int64.max)
             var incidents = found.incidents
@@ -51,9 +53,10 @@ extension FabricRoutes {
                 incidents.removeAll { $0.end != nil }
             } else {
                 states = states.map { SwitchState(agent: $0.agent, name: $0.name) }
+                if let dated, !scope.isEverything { incidents.removeAll { !$0.matches(dated, current: scope.table) } }
                 request.warnAboutLostLocations(of: incidents)
             }
-            let map = FabricMap(states, incidents: incidents, scope: scope)
+            let map = FabricMap(states, incidents: incidents, scope: scope, dated: dated)
             let json = map.json(groupedBy: names, page: try request.page(), switchesMax: switchesMax)
             var body = json.object ?? JSONObject()
             body.set("complete", .bool(report.isComplete && found.isComplete))

@@ -112,7 +112,7 @@ package struct FabricRoutes: Sendable {
                 Route.Parameter(
                     "status", "Only links that are up, down, disabled or unknown.", example: "up", allowsEmpty: false),
                 Route.Parameter("ranked", "true lists faulty links first, then the busiest.", example: "true"),
-                FabricRoutes.linkTime, .label,
+                FabricRoutes.linkTime, .label, .labelTime,
             ] + Route.Parameter.paging(searching: FabricRoutes.linkTexts),
             answer: .object, problems: [400: "invalid parameter"]
         ) { request in
@@ -121,7 +121,10 @@ package struct FabricRoutes: Sendable {
             selection.ports = try request.switchPorts()
             selection.status = try request.text("status").map { try choice($0, for: "status") }
             selection.includesServers = try request.isSet("servers")
-            selection.page = try await labels.page(of: request)
+            selection.page = try request.page()
+            let past: Range<Int64>? =
+                request.text("to") == nil ? nil : try request.interval(now: traffic.now, default: 1)
+            selection.page.scope = try await labels.scope(of: request, during: past)
             let report = await monitor.current(reportingTo: request.completeness)
             if try request.isSet("ranked") { selection.rankingProblems = report.problems }
             let found = try await fabric.survey(of: report, for: request).linksJSON(

@@ -40,7 +40,7 @@ package struct JobRoutes: Sendable {
     private static let selection =
         [
             Route.Parameter("ranked", "true lists stalled and slowed jobs first.", example: "true"),
-            brief, .label,
+            brief, .label, .labelTime,
         ] + Route.Parameter.paging(searching: "the ID, the status, a host or an address of a job")
 
     package var routes: [Route] {
@@ -58,7 +58,7 @@ package struct JobRoutes: Sendable {
             selection.preferredText = search
             selection.isRanked = try request.isSet("ranked")
             selection.isBrief = try request.isSet("brief")
-            let scope = try await labels.scope(of: request)
+            let scope: LabelScope = try await labels.scope(of: request, during: interval(of: request))
             if !scope.isEverything { selection.includesPort = { scope.contains($0.agent, port: $0.ifIndex) } }
             let json = try await report(for: request).json(selection)
             return .json(indent: indent) { $0.value(json) }
@@ -94,9 +94,8 @@ package struct JobRoutes: Sendable {
         return [list, one]
     }
 
-    private func report(for request: RouteRequest) async throws
-        -> JobReport
-    {
+    /// The part of the requested interval that is analyzed.
+    private func interval(of request: RouteRequest) throws -> Range<Int64> {
         let now = traffic.now
         let wanted = try request.interval(now: now, default: 300)
         let end = min(wanted.upperBound, now.nanoseconds + 1_000_000)
@@ -107,9 +106,14 @@ package struct JobRoutes: Sendable {
         if start > wanted.lowerBound {
             request.warnings.add(.intervalShortened, "only the last hour of the interval was analyzed")
         }
+        return start..<end
+    }
+
+    private func report(for request: RouteRequest) async throws -> JobReport {
+        let interval: Range<Int64> = try interval(of: request)
         let isExact = try request.isSet("exact")
         let report = try await readingHistory {
-            try await monitor.report(for: start..<end, isExact: isExact, traffic.queries(for: request))
+            try await monitor.report(for: interval, isExact: isExact, traffic.queries(for: request))
         }
         if let warning = report.warning { request.warnings.add(warning) }
         return report

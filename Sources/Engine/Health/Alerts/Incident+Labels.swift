@@ -20,11 +20,16 @@ extension AlertCondition {
     /// nil unless it is an attack, or an aggregate that selects by labels or has one switch.
     func targetLabels(in table: LabelTable) -> LabelSet? {
         if let target = origin.target { return table.labels(ofAddress: target.address) }
-        var scope = origin.aggregatedAgent.map { table.labels(of: $0, port: nil) } ?? LabelSet()
+        let scope: LabelSet = scopeLabels(inheriting: origin.aggregatedAgent.map { table.labels(of: $0, port: nil) })
+        return scope.isEmpty ? nil : scope
+    }
+
+    private func scopeLabels(inheriting inherited: LabelSet? = nil) -> LabelSet {
+        var scope: LabelSet = inherited ?? LabelSet()
         for (name, value) in labels where name.hasPrefix(Self.scopePrefix) {
             scope[String(name.dropFirst(Self.scopePrefix.count))] = value
         }
-        return scope.isEmpty ? nil : scope
+        return scope
     }
 
     fileprivate func hasLocation(in table: LabelTable) -> Bool {
@@ -43,6 +48,20 @@ extension AlertCondition {
         }
         return device.portSets.contains { selector.matches($0, inheriting: device.labels) }
     }
+
+    /// The same by the labels of earlier times.
+    fileprivate func matches(_ scope: DatedScope, during times: Range<Int64>) -> Bool {
+        if let target = origin.target, scope.contains(address: target.address, during: times) { return true }
+        let own: LabelSet = scopeLabels()
+        let isAggregate: Bool = origin.aggregatedAgent != nil || !own.isEmpty
+        if isAggregate, scope.contains(own, inheritingFrom: origin.aggregatedAgent, during: times) { return true }
+        if location.dataSource == nil, let agent = location.agent, !scope.ports(of: agent, during: times).isEmpty {
+            return true
+        }
+        return ends.contains { end in
+            end.agent.map { scope.ports(of: $0, during: times).contains(end.ifIndex ?? 0) } ?? false
+        }
+    }
 }
 
 extension Incident {
@@ -57,6 +76,13 @@ extension Incident {
     package func matches(_ selector: LabelSelector, in table: LabelTable) -> Bool {
         if selector.isEmpty || !symptoms[0].condition.hasLocation(in: table) { return true }
         return allSymptoms.contains { $0.condition.matches(selector, in: table) }
+    }
+
+    /// Whether it matched at any time at which it was open during the scope's interval.
+    package func matches(_ scope: DatedScope, current table: LabelTable) -> Bool {
+        guard symptoms[0].condition.hasLocation(in: table) else { return true }
+        let times: Range<Int64> = (start..<max(start, end ?? .max)).clamped(to: scope.interval)
+        return allSymptoms.contains { $0.condition.matches(scope, during: times) }
     }
 
     /// Adds those that all causes share. Call it once, before the first message.

@@ -77,6 +77,13 @@ package struct LabelScope: Sendable {
         }
     }
 
+    /// - Parameter ports: those that the selector has matched at another time.
+    init(_ selector: LabelSelector, ports: [IPAddress: PortSet], in table: LabelTable) {
+        self.table = table
+        self.selector = selector
+        self.ports = ports
+    }
+
     package var isEverything: Bool { ports == nil }
 
     /// - Parameter ifIndex: nil for the device or any of its ports.

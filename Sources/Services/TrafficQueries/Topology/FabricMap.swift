@@ -22,11 +22,15 @@ package struct FabricMap {
     /// The most urgent first.
     private let switches: [Switch]
     private let table: LabelTable
+    private let dated: DatedScope?
+
+    package static let tierLabel: String = ModelLabel.tier.rawValue
 
     /// The upper limits of the classes of utilization, except for the last one. Unit: percent.
     private static let loadLimits: [Double] = [1, 5, 20, 50, 80]
 
-    package init(_ states: [SwitchState], incidents: [Incident], scope: LabelScope) {
+    /// - Parameter dated: the labels of a past interval.
+    package init(_ states: [SwitchState], incidents: [Incident], scope: LabelScope, dated: DatedScope?) {
         let ranked = incidents.filter { $0.severity > .info }.ordered { $0.severity > $1.severity }
         var indicesByAgent: [IPAddress: [Int]] = [:]
         for (index, incident) in ranked.enumerated() {
@@ -43,6 +47,12 @@ package struct FabricMap {
         let ranks = switches.map(\.rank)
         self.switches = ranks.indices.ordered { ranks[$0] < ranks[$1] }.map { switches[$0] }
         table = scope.table
+        self.dated = dated
+    }
+
+    private func label(_ name: String, of one: Switch) -> String? {
+        guard let dated else { return table.label(name, of: one.state.agent, port: nil) }
+        return dated.label(name, of: one.state.agent)
     }
 
     /// Groups are in the order of their most urgent switches, so a page never hides the worst.
@@ -51,7 +61,7 @@ package struct FabricMap {
         var groups: [[String?]: [Switch]] = [:]
         let matching = switches.filter { page.matches([$0.state.name, $0.state.agent.description]) }
         for one in matching {
-            let values = names.map { table.label($0, of: one.state.agent, port: nil) }
+            let values = names.map { label($0, of: one) }
             if groups[values] == nil { order.append(values) }
             groups[values, default: []].append(one)
         }
@@ -95,7 +105,7 @@ package struct FabricMap {
         let incident = one.incidents.first.map { incidents[$0] }
         return .members([
             "agent": .string(one.state.agent.description), "node": .string(one.state.name),
-            "tier": table.label("tier", of: one.state.agent, port: nil).map(JSONValue.string),
+            "tier": label(Self.tierLabel, of: one).map(JSONValue.string),
             "state": .string(stateName(of: one)), "utilization": .known(one.state.utilization) ?? .null,
             "incident": incident.map {
                 .members([
