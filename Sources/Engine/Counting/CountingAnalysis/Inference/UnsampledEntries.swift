@@ -82,7 +82,7 @@ struct UnsampledEntries {
         }
     }
 
-    /// By destination: the packets that other routers have sent with the same TTL, which an observation cannot have too.
+    /// By destination: what other routers have sent with the same TTL, which an observation cannot have too.
     private func volumes(beside index: Int, among linked: [Int]) -> [UInt32: Volume] {
         let own: SampledTraffic.SourceObservation = traffic.observations[index]
         guard !own.position.isInitial, own.position == own.lastPosition, !traits[own.port].hasSampledUpstream else {
