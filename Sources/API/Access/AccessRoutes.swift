@@ -55,7 +55,7 @@ package struct AccessRoutes: Sendable {
     /// The body's members that are strings. The parser's own error could quote a password.
     static func texts(in request: RouteRequest) -> [String: String] {
         let body = Array(request.http.body.readableBytesView.prefix(bodyBytesMax))
-        let members = (try? RelaxedJSON.parse(body, sizeMax: bodyBytesMax))?.object?.members ?? []
+        let members = (try? StrictJSON.parse(body, sizeMax: bodyBytesMax))?.object?.members ?? []
         return members.reduce(into: [:]) { texts, member in
             if case .string(let text) = member.value { texts[member.name] = text }
         }

@@ -23,11 +23,11 @@ package struct DefinitionDocument: Sendable {
     package let kinds: [DefinitionKind]
     package var definitionIDs: [DefinitionID] { entries.map { DefinitionID($0.kind, name: $0.name) } }
 
-    package init(text: [UInt8], sizeMax: Int, warn: ((String) -> Void)? = nil) throws(DefinitionError) {
+    package init(text: [UInt8], sizeMax: Int) throws(DefinitionError) {
         let json: JSONValue
         do throws(JSONSyntaxError) {
             // It combines many requests, each of which may have had the usual maximum of values.
-            json = try RelaxedJSON.parse(text, sizeMax: sizeMax, valuesMax: .max, warn: warn)
+            json = try RelaxedJSON.parse(text, sizeMax: sizeMax, valuesMax: .max)
         } catch {
             throw DefinitionError(.syntax, at: "", error.description)
         }
@@ -111,7 +111,8 @@ extension DefinitionSet {
         for entry in document.entries {
             do throws(DefinitionError) {
                 if entry.kind == .baseline { protectionState = ProtectionState(baseline: entry.body) }
-                try apply(entry, reservedMetricNames: reservedMetricNames, suspect)
+                let current = DefinitionDocument.Entry(kind: entry.kind, name: entry.name, body: entry.kind.explicit(stored: entry.body))
+                try apply(current, reservedMetricNames: reservedMetricNames, suspect)
                 setOwners(entry.kind.owners(of: entry.body), entry.kind, entry.name)
             } catch {
                 refused.append(error)

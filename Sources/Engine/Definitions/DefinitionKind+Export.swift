@@ -7,14 +7,17 @@ extension DefinitionKind {
     /// Only stored definitions have this member: the scripts that own them.
     static let ownersMember: String = "weir:scripts"
 
-    /// An export must be a valid file, and files are stricter than requests. So it omits the empty members that a
-    /// request may have stored, which does not change their meaning.
+    /// An export must be a valid YAML file, which has no members without a value.
     /// - Parameter body: a definition as it is shown or stored.
     package func exported(_ body: JSONValue) -> JSONValue {
+        let current: JSONValue = explicit(stored: body)
         // Only the protection settings are stored as they were written.
-        let body: JSONValue = self == .protection ? migrated(body).withoutNulls : migrated(body)
-        guard let object = body.object else { return body }
-        return .object(emptySelectors(in: body).reduce(object) { $0.without($1.error.place) })
+        return self == .protection ? current.withoutNulls : current
+    }
+
+    /// What a stored body has meant, in a form that the parser accepts. Never for a request or a user's file.
+    func explicit(stored body: JSONValue) -> JSONValue {
+        SelectorMigration.explicit(migrated(body), section: self.member)
     }
 
     /// The form of the REST API, for a body that any release may have stored or exported.

@@ -3,6 +3,7 @@
 package import Bytes
 internal import FlowLanguage
 internal import Labels
+internal import NetworkTopology
 
 extension DefinitionSet {
     /// Each of them is compared with all definitions that can name a port.
@@ -18,10 +19,16 @@ extension DefinitionSet {
         // Selectors ignore case.
         func key(_ agent: IPAddress) -> String? { assignedNames[agent]?.name?.lowercased() }
         let agentsByName = Dictionary(grouping: assignedNames.agents { _ in true }, by: key)
+        var nodeNames = OwnSwitchNames()
+        for node in topology.nodes { if let agent = node.agent { nodeNames.add(node.name, of: agent) } }
         for agent in changed.ordered() {
+            let place: String = "name \(shown(agent.description))"
+            do throws(DefinitionError) { try nodeNames.check(assignedNames[agent]?.name, for: agent, replacing: old) } catch {
+                throw error.inside(place)
+            }
             guard let other = agentsByName[key(agent)]?.first(where: { $0 != agent }) else { continue }
             let message = "\(other) already has the name \(shown(assignedNames[other]?.name ?? ""))"
-            throw DefinitionError(.badValue, at: "name", message).inside("name \(shown(agent.description))")
+            throw DefinitionError(.badValue, at: "name", message).inside(place)
         }
     }
 

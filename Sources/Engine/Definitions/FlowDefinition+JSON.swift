@@ -14,6 +14,8 @@ extension FlowDefinition: DefinitionValue {
         let members = try MemberReader(
             json, at: "", what: "an object such as {\"keys\":\"ipsource\",\"value\":\"bytes\"}")
         members.warnAboutOthers(than: FlowDefinition.members, knownElsewhere: ThresholdDefinition.members, &warnings)
+        // Clients of sFlow-RT send an empty `filter` for none.
+        try members.rejectEmpty("match", selecting: "all packets")
         var filter = try members.text("filter") ?? ""
         if let match = try members.text("match") {
             let translated = try MatchExpression(match).filter(&warnings)

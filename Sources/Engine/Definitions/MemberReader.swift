@@ -1,5 +1,5 @@
 // Reads members of a definition as leniently as published clients require: numbers and booleans may be texts, a list may be one
-// text with commas, and `null` means "not given".
+// text with commas, and `null` means "not given", except in a selector.
 
 internal import Bytes
 internal import JSON
@@ -33,6 +33,8 @@ struct MemberReader {
         }
     }
 
+    func writtenValue(_ name: String) -> JSONValue? { object[name] }
+
     /// nil when absent or `null`.
     func value(_ name: String) -> JSONValue? {
         guard let value = object[name], value != .null else { return nil }
@@ -57,8 +59,14 @@ struct MemberReader {
         switch value {
         case .number(let number): return number
         case .string(let text):
-            if let number = RelaxedJSON.number(in: text.trimmed) { return number }
-            throw DefinitionError(.badValue, at: place(of: name), "expected a number, found \(shown(text))")
+            guard let number = RelaxedJSON.number(in: text.trimmed) else {
+                throw DefinitionError(.badValue, at: place(of: name), "expected a number, found \(shown(text))")
+            }
+            // Stored protection settings may have fractions of any length as texts.
+            if number.magnitude >= StrictJSON.exactIntegerLimit, !StrictJSON.isExact(number, for: ArraySlice(text.trimmed.utf8)) {
+                throw DefinitionError(.badValue, at: place(of: name), "\(shown(text)) cannot be stored exactly; round it")
+            }
+            return number
         default: throw .wrongType(at: place(of: name), expected: "a number", found: value)
         }
     }
@@ -91,11 +99,11 @@ struct MemberReader {
         switch value(name) {
         case nil: return []
         case .string(let text)?: items = splitList(text)
-        case .number(let number)? where allowsNumbers: items = [JSONValue.number(number).text(indent: 0)]
+        case .number(let number)? where allowsNumbers: items = [try readText(.number(number), at: place)]
         case .array(let elements)?:
             for (index, element) in elements.prefix(countMax + 1).enumerated() {
                 if allowsNumbers, case .number = element {
-                    items.append(element.text(indent: 0))
+                    items.append(try readText(element, at: place))
                     continue
                 }
                 guard case .string(let text) = element else {
@@ -129,7 +137,8 @@ func readText(
     case .string(let text):
         try checkLength(text, at: place(), bytesMax: bytesMax)
         return text
-    case .number, .bool: return value.text(indent: 0)
+    case .number(let number): return Int128(exactly: number).map { String($0) } ?? value.text(indent: 0)
+    case .bool: return value.text(indent: 0)
     default: throw .wrongType(at: place(), expected: "a string", found: value)
     }
 }

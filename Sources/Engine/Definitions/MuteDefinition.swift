@@ -73,6 +73,8 @@ package struct MuteDefinition: DefinitionValue {
         let members = try MemberReader(
             json, at: "", what: #"an object such as {"switches":["leaf1"],"comment":"maintenance"}"#)
         try members.rejectOthers(than: Self.members)
+        try members.rejectEmpty("switches", "ports", "filter", selecting: "a mute without this condition")
+        try members.rejectEmpty("kinds", selecting: "all kinds")
         var lists: [[String]] = []
         for name in Self.listNames { lists.append(try members.nameList(name)) }
         selector = try LabelSelector(filterOf: json)

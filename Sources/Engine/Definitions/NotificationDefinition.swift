@@ -124,6 +124,7 @@ package struct NotificationDefinition: DefinitionValue, Hashable {
             throw DefinitionError(.badValue, at: "problems", "the format ddos-protect is for attacks only")
         }
         mergesEffects = try members.flag("mergeEffects") ?? format.mergesEffectsByDefault
+        try members.rejectEmpty("filter", selecting: "all incidents")
         selector = try LabelSelector(filterOf: json)
         if format == .ddosProtect, !selector.isEmpty {
             throw DefinitionError(.badValue, at: "filter", "the format ddos-protect has no filter")

@@ -9,7 +9,7 @@ package struct ThresholdDefinition: DefinitionValue, Hashable {
     /// One condition of a filter: the row must have this metric, and its value must match one of the patterns.
     package struct FilterTerm: Hashable, Sendable {
         package let name: String
-        /// `*` stands for any text. Numbers are compared as numbers.
+        /// `*` stands for any text, and the empty pattern for no value. Numbers are compared as numbers.
         package let patterns: [String]
 
         package init(name: String, patterns: [String]) {
@@ -109,7 +109,7 @@ extension ThresholdDefinition {
         for member in object.members {
             let place = memberPlace(place, member.name)
             try checkLength(member.name, at: place, bytesMax: DefinitionLimits.valueBytes)
-            let patterns = try readPatterns(member.value, at: place)
+            let patterns = try readPatterns(member.value, of: member.name, at: place)
             terms.append(FilterTerm(name: member.name, patterns: patterns))
         }
         _ = try LabelSelector(terms: terms.filter(\.isOfLabel))
@@ -117,9 +117,8 @@ extension ThresholdDefinition {
     }
 
     /// Parses a list of patterns, or a single pattern.
-    private static func readPatterns(_ value: JSONValue, at place: String) throws(DefinitionError) -> [String] {
-        let bytesMax = DefinitionLimits.valueBytes
-        guard case .array(let elements) = value else { return [try readText(value, at: place, bytesMax: bytesMax)] }
+    private static func readPatterns(_ value: JSONValue, of name: String, at place: String) throws(DefinitionError) -> [String] {
+        guard case .array(let elements) = value else { return [try readPattern(value, of: name, at: place)] }
         guard !elements.isEmpty else {
             throw DefinitionError(.badValue, at: place, "expected at least one pattern; \"*\" matches every value")
         }
@@ -129,9 +128,20 @@ extension ThresholdDefinition {
         }
         var patterns: [String] = []
         for (index, element) in elements.enumerated() {
-            patterns.append(try readText(element, at: "\(place)[\(index)]", bytesMax: bytesMax))
+            patterns.append(try readPattern(element, of: name, at: "\(place)[\(index)]"))
         }
         return patterns
+    }
+
+    private static func readPattern(_ value: JSONValue, of name: String, at place: String) throws(DefinitionError) -> String {
+        if value == .emptyPattern { return "" }
+        let pattern: String = try readText(value, at: place, bytesMax: DefinitionLimits.valueBytes)
+        // Labels are compared without white space at their ends.
+        let compared: String = LabelSelector.labelName(in: name) == nil ? pattern : pattern.trimmed
+        guard !compared.isEmpty else {
+            throw DefinitionError(.ambiguous, at: place, #"is empty; give it a value, or write {"empty":true} to match what has none"#)
+        }
+        return pattern
     }
 
     package var itemCount: Int { filter.reduce(0) { $0 + $1.patterns.count } }
@@ -151,7 +161,7 @@ extension ThresholdDefinition {
         }
         if !filter.isEmpty {
             var names = JSONObject()
-            for term in filter { names.set(term.name, .array(term.patterns.map(JSONValue.string))) }
+            for term in filter { names.set(term.name, JSONValue(patterns: term.patterns)) }
             object.set("filter", .object(names))
         }
         return .object(object)

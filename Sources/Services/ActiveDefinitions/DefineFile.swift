@@ -1,7 +1,6 @@
 // The file given by `--define`. It is written by hand, so an error in it ends the start with a message. Probable
 // mistakes are only reported, because an export may contain them. The exception is what would match more than was
-// meant: an ambiguous route or rule, an empty selector of a label, a mute or a tunnel, and in YAML a tag or a member
-// without a value.
+// meant: an ambiguous rule, and in YAML a tag or a member without a value.
 
 package import DataFiles
 package import Definitions
@@ -31,7 +30,7 @@ package struct DefineFile: Sendable {
             throw StoreError(.damaged, "\(path): \(error)")
         }
         do throws(DefinitionError) {
-            var warnings = text.duplicates.map { "\(path): \($0)" }
+            var warnings: [String] = []
             document = try DefinitionDocument(json: text.json)
             for id in document.definitionIDs { try Self.rejectOmissions(of: id, in: text) }
             var suspect: [DefinitionError] = []
@@ -41,7 +40,6 @@ package struct DefineFile: Sendable {
             set = try empty.applying(document, reservedMetricNames: reservedMetricNames) { suspect.append($0) }
             if let ambiguous = suspect.first(where: { $0.reason == .ambiguous }) { throw ambiguous }
             for id in document.definitionIDs {
-                suspect += id.kind.emptySelectors(in: text.body(of: id)).map { id.locating($0.error) }
                 let ineffective = set.definition(of: id.kind, name: id.name)?.ineffectiveParts(at: DefinitionService.now)
                 warnings += (ineffective ?? []).map { "\(path): \(id.locating($0))" }
             }
@@ -55,7 +53,6 @@ package struct DefineFile: Sendable {
     private static func rejectOmissions(of id: DefinitionID, in text: DefinitionText) throws(DefinitionError) {
         do throws(DefinitionError) {
             if text.isYAML { try text.rejectEmptyMembers(of: id) }
-            try text.rejectEmptySelectors(of: id, allowsNull: !text.isYAML)
         } catch {
             throw id.locating(error)
         }

@@ -70,7 +70,7 @@ package struct TopologyFile: Sendable {
 
     private mutating func readJSON(_ text: [UInt8], format: Format?, node: String?) throws {
         let json: JSONValue
-        do { json = try RelaxedJSON.parse(text, sizeMax: text.count) } catch {
+        do { json = try StrictJSON.parse(text, sizeMax: text.count) } catch {
             throw ImportError(nil, error.description)
         }
         if format == .lldp || format == nil && (json["lldp"] != nil || json.object?.members.first?.value["lldp"] != nil)

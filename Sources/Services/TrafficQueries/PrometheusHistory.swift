@@ -216,7 +216,7 @@ package struct PrometheusHistory: Sendable {
             OutboundRequest(
                 url + target, method: "GET", timeout: timeout, responseBytesMax: PrometheusHistory.responseBytesMax))
         guard response.status == 200 else { throw Failure(description: "HTTP status \(response.status)") }
-        let json = try? RelaxedJSON.parse(response.body, sizeMax: PrometheusHistory.responseBytesMax) { _ in }
+        let json = try? RelaxedJSON.parse(response.body, sizeMax: PrometheusHistory.responseBytesMax)
         guard case .array(let results)? = json?.object?["data"]?.object?["result"] else {
             throw Failure(description: "unexpected response")
         }

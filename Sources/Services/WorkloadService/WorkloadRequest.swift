@@ -53,8 +53,9 @@ package struct WorkloadRequest: Sendable {
         (start, end) = (try time(body["start"], "start"), try time(body["end"], "end"))
         hosts = try texts(body["hosts"], "hosts")
         addresses = try texts(body["addresses"], "addresses")?.map { text in
-            guard let prefix = AddressPrefix(text) else {
-                throw invalid("\(JSONValue.quotedPrefix(of: text)) is not an IP address or prefix")
+            guard let prefix = AddressPrefix(exactly: text) else {
+                let problem: String? = AddressPrefix.hostBitsProblem(in: text)
+                throw invalid("addresses: " + (problem ?? "\(JSONValue.quotedPrefix(of: text)) is not an IP address or prefix"))
             }
             return prefix
         }

@@ -19,19 +19,35 @@ package struct AddressPrefix: Hashable, Sendable, CustomStringConvertible, Lossl
         }
     }
 
-    /// Parses `10.0.0.0/8`, `FC00::/7` or a plain address.
+    /// Parses `10.0.0.0/8`, `FC00::/7` or a plain address, and clears the host bits.
     package init?(_ text: String) {
+        guard let written = AddressPrefix.parts(of: text) else { return nil }
+        self.init(written.address, length: written.length)
+    }
+
+    /// For what users write: nil for `203.0.113.7/3`, where a mistyped length covers a large part of the internet.
+    package init?(exactly text: String) {
+        guard let written = AddressPrefix.parts(of: text) else { return nil }
+        self.init(written.address, length: written.length)
+        guard address == written.address else { return nil }
+    }
+
+    /// The error message for a prefix with host bits; nil for any other text.
+    package static func hostBitsProblem(in text: String) -> String? {
+        guard let address = parts(of: text)?.address, let prefix = AddressPrefix(text), address != prefix.address
+        else { return nil }
+        return "\"\(text)\" has host bits set; write \(address) for the address, or \(prefix) for the network"
+    }
+
+    private static func parts(of text: String) -> (address: IPAddress, length: Int)? {
         let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
         guard let first = parts.first, let address = IPAddress(String(first)) else { return nil }
-        guard parts.count == 2 else {
-            self.init(address, length: address.isIPv6 ? 128 : 32)
-            return
-        }
+        guard parts.count == 2 else { return (address, address.isIPv6 ? 128 : 32) }
         // `Int` alone would accept a sign.
         guard (1...3).contains(parts[1].utf8.count), parts[1].utf8.allSatisfy({ (0x30...0x39).contains($0) }),
             let length = Int(parts[1])
         else { return nil }
-        self.init(address, length: length)
+        return (address, length)
     }
 
     /// The network of a text such as `10.1.1.5/24`; nil unless the text is a prefix with host bits.

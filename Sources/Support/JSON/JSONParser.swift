@@ -11,9 +11,12 @@ struct JSONParser {
     private var depth = 0
     private var valuesLeft: Int
     private let valuesMax: Int
-    /// The first members that replaced another value of the same name.
-    private(set) var duplicates: [(offset: Int, name: String)] = []
-    private static let duplicatesMax = 5
+    /// Whether to look for a `loss`.
+    var isStrict = false
+    /// The first part of the text that the parsed value lacks: a duplicate member, or digits of a number.
+    private(set) var loss: Failure?
+    /// The member whose value is being read. Only set if `isStrict`.
+    private var enclosingName: String?
 
     /// The members of the objects at this depth are located in `memberRanges`, from their name to the end of their value.
     var locatedDepth = 0
@@ -69,9 +72,22 @@ struct JSONParser {
         case UInt8(ascii: "{"): return .object(try nested { parser throws(Failure) in try parser.object() })
         case UInt8(ascii: "["): return .array(try nested { parser throws(Failure) in try parser.array() })
         case UInt8(ascii: "\""), UInt8(ascii: "'"): return .string(try quotedText())
-        case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): return .number(try number())
+        case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): return .number(try checkedNumber())
         default: return try word()
         }
+    }
+
+    private mutating func checkedNumber() throws(Failure) -> Double {
+        let start = offset
+        let value = try number()
+        guard isStrict, !StrictJSON.isExact(value, for: bytes[start..<offset]) else { return value }
+        let member: String = enclosingName.map { " in \(JSONValue.quotedPrefix(of: $0))" } ?? ""
+        noteLoss("a number\(member) that can be stored exactly; round it, or put an identifier in quotes", at: start)
+        return value
+    }
+
+    private mutating func noteLoss(_ expected: @autoclosure () -> String, at place: Int) {
+        if place < loss?.offset ?? .max { loss = failure(expected(), at: place) }
     }
 
     private mutating func nested<Value>(
@@ -94,8 +110,8 @@ struct JSONParser {
         object.reserveCapacity(openMembers.count - first)
         for index in first..<openMembers.count {
             let (start, name, value) = openMembers[index]
-            if let replaced = object.update(name, value), duplicates.count < JSONParser.duplicatesMax, replaced != value {
-                duplicates.append((start, name))
+            if object.update(name, value) != nil, isStrict {
+                noteLoss("each member once, found the duplicate name \(JSONValue.quotedPrefix(of: name))", at: start)
             }
         }
         openMembers.removeLast(openMembers.count - first)
@@ -103,6 +119,8 @@ struct JSONParser {
     }
 
     private mutating func readMembers() throws(Failure) {
+        let outerName: String? = enclosingName
+        defer { enclosingName = outerName }
         while true {
             try skipBlanks()
             if take("}") { return }
@@ -110,6 +128,7 @@ struct JSONParser {
             try skipBlanks()
             guard take(":") else { throw failure("':' after the name \(JSONValue.quotedPrefix(of: name))") }
             try skipBlanks()
+            if isStrict { enclosingName = name }
             let value = try value()
             if depth == locatedDepth { memberRanges.append(start..<offset) }
             openMembers.append((start, name, value))

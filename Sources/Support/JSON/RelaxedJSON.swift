@@ -18,37 +18,33 @@ package enum RelaxedJSON {
     static let numberBytesMax = 1024
 
     /// Parses a complete document of at most `sizeMax` bytes, in UTF-8. Time and memory are linear in its size.
-    /// - Parameter warn: called for the first few names that an object has twice with different values. The last value
-    ///   is used.
-    package static func parse(
-        _ bytes: [UInt8], sizeMax: Int, valuesMax: Int = RelaxedJSON.valuesMax, warn: ((String) -> Void)? = nil
-    ) throws(JSONSyntaxError) -> JSONValue {
-        try parse(bytes, sizeMax: sizeMax, valuesMax: valuesMax, quotingMembersAtDepth: 0, warn: warn).value
+    /// Of members with the same name the last is used, and numbers are rounded. `StrictJSON` rejects both.
+    package static func parse(_ bytes: [UInt8], sizeMax: Int, valuesMax: Int = RelaxedJSON.valuesMax)
+        throws(JSONSyntaxError) -> JSONValue
+    {
+        try parse(bytes, sizeMax: sizeMax, valuesMax: valuesMax, quotingMembersAtDepth: 0).value
     }
 
     /// Also returns the text of each member at a depth, with its name. Those of the outermost object have depth 1.
     package static func parse(
-        _ text: [UInt8], sizeMax: Int, valuesMax: Int = RelaxedJSON.valuesMax, quotingMembersAtDepth depth: Int,
-        warn: ((String) -> Void)? = nil
+        _ text: [UInt8], sizeMax: Int, valuesMax: Int = RelaxedJSON.valuesMax, quotingMembersAtDepth depth: Int
     ) throws(JSONSyntaxError) -> (value: JSONValue, members: [[UInt8]]) {
+        let (value, parser) = try run(on: text, sizeMax: sizeMax, valuesMax: valuesMax) { $0.locatedDepth = depth }
+        return (value, parser.memberRanges.map { Array(parser.bytes[$0]) })
+    }
+
+    static func run(on text: [UInt8], sizeMax: Int, valuesMax: Int, configure: (inout JSONParser) -> Void)
+        throws(JSONSyntaxError) -> (value: JSONValue, parser: JSONParser)
+    {
         guard text.count <= sizeMax else {
             throw JSONSyntaxError(line: 1, column: 1, expected: "at most \(sizeMax) bytes, found \(text.count)")
         }
         let bytes = withoutByteOrderMark(text)
         var parser = JSONParser(bytes, valuesMax: valuesMax)
-        parser.locatedDepth = depth
+        configure(&parser)
         do {
             let value = try parser.document()
-            for (offset, name) in parser.duplicates.ordered(by: { $0.offset < $1.offset }) {
-                let (line, column) = position(of: offset, in: bytes)
-                warn?(
-                    """
-                    line \(line), column \(column): duplicate name \(JSONValue.quotedPrefix(of: name)); only its last \
-                    value is used
-                    """
-                )
-            }
-            return (value, parser.memberRanges.map { Array(bytes[$0]) })
+            return (value, parser)
         } catch {
             // The parser validates the strings, so a well-formed document needs no further pass.
             do { _ = try utf8Text(text) } catch {
@@ -106,6 +102,8 @@ package struct JSONSyntaxError: Error, Hashable, Sendable, CustomStringConvertib
     /// From 1, in characters (Unicode scalars).
     package let column: Int
     package let expected: String
+    /// Whether the text is JSON, and only `StrictJSON` rejects it.
+    package internal(set) var isWellFormed: Bool = false
 
     init(line: Int, column: Int, expected: String) {
         self.line = line

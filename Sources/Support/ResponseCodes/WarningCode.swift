@@ -6,7 +6,6 @@ package enum WarningCode: String, ResponseCode {
     case unknownParameter = "unknown_parameter"
     case ineffectiveParameter = "ineffective_parameter"
     case timeInSeconds = "time_in_seconds"
-    case duplicateMember = "duplicate_member"
     case unknownMetric = "unknown_metric"
     case unknownDefinition = "unknown_definition"
     case unknownLabel = "unknown_label"

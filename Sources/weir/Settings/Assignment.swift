@@ -16,9 +16,9 @@ struct Assignment: Hashable, Sendable {
     }
 
     /// Whether the value includes what was probably meant as a comment. The environment files of systemd and Docker
-    /// have no trailing comments either.
-    var includesComment: Bool { !origin.isCommandLine && value == trimmed(text) && resemblesComment(value) }
+    /// have no trailing comments.
+    var includesComment: Bool { !origin.isCommandLine && !origin.isFile && value == trimmed(text) && resemblesComment(value) }
 }
 
 /// Whether the text has a `#` after a blank, or begins with one before a blank. `#noc` is a channel or a colour.
-func resemblesComment(_ text: String) -> Bool { [" #", "\t#"].contains { text.contains($0) } || text.hasPrefix("# ") }
+private func resemblesComment(_ text: String) -> Bool { [" #", "\t#"].contains { text.contains($0) } || text.hasPrefix("# ") }

@@ -4,9 +4,9 @@ internal import Bytes
 
 /// The text of a configuration file: `name = value` lines, blank lines, and lines whose first character is `#`.
 ///
-/// The format is the subset of Java's properties that sFlow-RT's `conf.d` files use. A `#` inside a value belongs to the value,
-/// because flow filters may contain it. White space around name and value is ignored, and so are quotation marks around a
-/// value. All line ends are accepted.
+/// The format is the subset of Java's properties that sFlow-RT's `conf.d` files use. A `#` after a blank begins a comment, except
+/// between quotation marks; any other belongs to the value, as in a URL. White space around name and value is ignored, and so are
+/// quotation marks around a value. All line ends are accepted.
 struct ConfigurationFile {
     struct Entry: Hashable {
         let name: String
@@ -61,6 +61,38 @@ struct ConfigurationFile {
         }
         let name = trimmed(String(line[..<equals]))
         guard !name.isEmpty else { return fault("missing name before =: \(printable(line))") }
-        entries.append(Entry(name: name, value: trimmed(String(line[line.utf8.index(after: equals)...])), line: number))
+        let (value, comment) = ConfigurationFile.splitAtComment(String(line[line.utf8.index(after: equals)...]))
+        if mayBelong(comment, to: value, of: name) {
+            return fault("\(printable(name)): # begins a comment; put the value in quotes, or a blank after the #")
+        }
+        entries.append(Entry(name: name, value: value, line: number))
+    }
+
+    /// Whether the comment may be the value, as in `color = #f00`, or the end of a secret, whose loss nothing would show.
+    private func mayBelong(_ comment: String, to value: String, of name: String) -> Bool {
+        guard let first = comment.unicodeScalars.first, !first.properties.isWhitespace else { return false }
+        if value.isEmpty { return true }
+        guard case .setting(let setting, _) = SettingsTable.weir.match(name) else { return false }
+        return setting.isSecret(value) && unquoted(value) == value
+    }
+
+    /// - Parameter text: what follows the `=`.
+    /// - Returns: the value with its quotation marks, and what follows the `#`.
+    static func splitAtComment(_ text: String) -> (value: String, comment: String) {
+        let scalars: String.UnicodeScalarView = text.unicodeScalars
+        var index: String.Index = scalars.startIndex
+        var followsBlank = false
+        // Only a value or a part of a list can be quoted. Any other mark is an apostrophe.
+        var beginsPart = true
+        while index < scalars.endIndex {
+            let scalar: Unicode.Scalar = scalars[index]
+            let rest: Substring.UnicodeScalarView = scalars[scalars.index(after: index)...]
+            if scalar == "#", followsBlank { return (trimmed(String(scalars[..<index])), String(rest)) }
+            if beginsPart, scalar == "\"" || scalar == "'" { index = rest.firstIndex(of: scalar) ?? index }
+            followsBlank = scalar.properties.isWhitespace
+            beginsPart = scalar == "," || beginsPart && followsBlank
+            index = scalars.index(after: index)
+        }
+        return (trimmed(text), "")
     }
 }

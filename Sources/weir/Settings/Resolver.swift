@@ -142,13 +142,16 @@ struct Resolver {
         switch table.match(assignment.name) {
         case .setting(let setting, let alias):
             name = alias?.name ?? setting.name
-            if setting.isSecret(text) { shown = "the value" }
+            if setting.isSecret(text) {
+                shown = "the value"
+            } else if let problem = setting.problem(text) {
+                return report(.badValue, "\(name) from \(assignment.origin): \(problem)")
+            }
         case .member(let member, let family): name = printable(family.prefix + member)
         case .withoutEffect, .ofApplication, .unknown: break
         }
         var message = "\(name): \(shown) from \(assignment.origin): expected \(expected)"
         if !isPlain(text) { message += ", without control characters and at most \(maximumValueBytes) bytes long" }
-        if case .file = assignment.origin, text.contains(" #") { message += "; comments must be on their own line" }
         report(.badValue, message)
     }
 

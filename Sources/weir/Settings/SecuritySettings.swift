@@ -163,7 +163,8 @@ extension SettingKind where Value == AddressPrefix {
     static var addressPrefix: SettingKind {
         SettingKind(
             expected: "an address or a prefix such as 192.0.2.0/24 or 2001:db8::/32", placeholder: "PREFIX",
-            parse: { AddressPrefix($0) },
-            format: { $0.description })
+            parse: { AddressPrefix(exactly: $0) },
+            format: { $0.description }
+        ).explaining { AddressPrefix.hostBitsProblem(in: $0) }
     }
 }

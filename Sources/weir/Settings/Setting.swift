@@ -19,6 +19,8 @@ package struct Setting: Sendable {
     let placeholder: String
     /// Converts a value to its canonical text; nil when it is not acceptable.
     let canonical: @Sendable (String) -> String?
+    /// See `SettingKind.problem`.
+    let problem: @Sendable (String) -> String?
     /// Whether a value must stay out of dumps and error messages. A URL with credentials always does.
     let isSecret: @Sendable (String) -> Bool
 }
@@ -39,7 +41,7 @@ package struct SettingKey<Value: Sendable>: Sendable {
         setting = Setting(
             name: name, help: help, defaultText: kind.format(defaultValue), commands: commands, scope: scope,
             aliases: aliases, expectsUnit: expectsUnit, shape: kind.shape, expected: kind.expected, placeholder: kind.placeholder,
-            canonical: { kind.parse($0).flatMap(kind.format) },
+            canonical: { kind.parse($0).flatMap(kind.format) }, problem: kind.problem,
             isSecret: { isSecret($0) || $0.utf8.contains("://".utf8) && (hasCredentials($0) || $0.utf8.contains(UInt8(ascii: "?"))) })
     }
 }

@@ -48,21 +48,6 @@ extension SettingKind where Value == String {
     }
 }
 
-extension SettingKind where Value == String {
-    /// An address, or a prefix of addresses.
-    static var prefix: SettingKind {
-        SettingKind(
-            expected: "a prefix such as 192.0.2.0/24 or 2001:db8::/32", placeholder: "PREFIX",
-            parse: { text in
-                let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
-                let isLong = isIPv6(parts[0])
-                guard isLong || isIPv4(parts[0]), parts.count <= 2 else { return nil }
-                return parts.count == 1 || UInt8(parts[1]).map { $0 <= (isLong ? 128 : 32) } ?? false ? text : nil
-            },
-            format: { $0 })
-    }
-}
-
 extension SettingKind where Value == Endpoint {
     static var endpoint: SettingKind {
         SettingKind(

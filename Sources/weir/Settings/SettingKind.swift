@@ -16,6 +16,8 @@ package struct SettingKind<Value: Sendable>: Sendable {
     let parse: @Sendable (String) -> Value?
     /// Converts a value to its canonical text, which `parse` converts back to the same value; nil for "not set".
     let format: @Sendable (Value) -> String?
+    /// What is wrong with a text that `parse` rejects; nil where `expected` says it.
+    var problem: @Sendable (String) -> String? = { _ in nil }
 
     init(
         expected: String, placeholder: String, shape: SettingShape = .value,
@@ -26,6 +28,12 @@ package struct SettingKind<Value: Sendable>: Sendable {
         self.shape = shape
         self.parse = parse
         self.format = format
+    }
+
+    func explaining(_ problem: @escaping @Sendable (String) -> String?) -> SettingKind {
+        var kind: SettingKind = self
+        kind.problem = problem
+        return kind
     }
 }
 
@@ -47,7 +55,8 @@ extension SettingKind {
         SettingKind(
             expected: kind.expected, placeholder: kind.placeholder, shape: kind.shape,
             parse: { text in kind.parse(text).map { .some($0) } },
-            format: { value in value.flatMap(kind.format) })
+            format: { value in value.flatMap(kind.format) }
+        ).explaining(kind.problem)
     }
 
     /// Parts separated by commas; white space around them and empty parts are ignored.
@@ -57,9 +66,7 @@ extension SettingKind {
             shape: .list,
             parse: { text in
                 var elements: [Element] = []
-                for part in text.utf8.split(separator: UInt8(ascii: ",")) {
-                    let part = unquoted(trimmed(String(Substring(part))))
-                    if part.isEmpty { continue }
+                for part in listParts(of: text) {
                     guard let element = kind.parse(part) else { return nil }
                     elements.append(element)
                 }
@@ -67,8 +74,13 @@ extension SettingKind {
             },
             format: { elements in
                 elements.isEmpty ? nil : elements.compactMap(kind.format).joined(separator: ",")
-            })
+            }
+        ).explaining { listParts(of: $0).compactMap(kind.problem).first }
     }
+}
+
+private func listParts(of text: String) -> [String] {
+    text.utf8.split(separator: UInt8(ascii: ",")).map { unquoted(trimmed(String(Substring($0)))) }.filter { !$0.isEmpty }
 }
 
 extension SettingKind where Value: CaseIterable & RawRepresentable, Value.RawValue == String {

@@ -174,8 +174,8 @@ package final class SettingKeys: Sendable {
         "rdma.memory", .optional(.bytes(256 << 10...1 << 46)), default: nil, for: [.serve, .worker],
         help: "Memory for ten minutes of RDMA samples, beyond which GPU analysis downsamples. Defaults to a quarter of memory.max")
 
-    package let protect = SettingKey<[String]>(
-        "protect", .list(of: .prefix), default: [], for: [.serve, .coordinator],
+    package let protect = SettingKey<[AddressPrefix]>(
+        "protect", .list(of: .addressPrefix), default: [], for: [.serve, .coordinator],
         help: "Enable DDoS detection and alerts for these prefixes, such as 192.0.2.0/24,2001:db8::/48")
 
     package let notify = SettingKey<[String]>(

@@ -25,7 +25,7 @@ extension SettingsTable {
         lines.append("# Default: \(standard)." + (value.origin == .default ? "" : " Set by \(value.origin)."))
         guard let text = value.text else { return lines + ["#\(setting.name) ="] }
         if setting.isSecret(text) { return lines + ["# The value is not shown because it contains a secret.", "#\(setting.name) ="] }
-        return lines + ["\(setting.name) = \(quotedIfNeeded(text))"]
+        return lines + [line(setting: setting.name, to: text)]
     }
 
     private func entry(_ family: SettingFamily, _ members: [String: GivenValue]) -> [String] {
@@ -33,7 +33,7 @@ extension SettingsTable {
         lines.append("#\(family.prefix)\(family.memberPlaceholder) =")
         for (member, value) in members.sorted(by: { $0.key < $1.key }) {
             lines.append("# Set by \(value.origin).")
-            lines.append("\(family.prefix)\(member) = \(quotedIfNeeded(value.text ?? ""))")
+            lines.append(line(setting: family.prefix + member, to: value.text ?? ""))
         }
         return lines
     }
@@ -43,13 +43,12 @@ extension SettingsTable {
     }
 }
 
-/// Encloses a text in the other kind of quotation marks if reading it again would remove its own, or warn of a comment.
-private func quotedIfNeeded(_ text: String) -> String {
-    guard unquoted(text) != text else {
-        guard resemblesComment(text) else { return text }
-        return ["'\(text)'", "\"\(text)\""].first { unquoted($0) == text } ?? text
+/// The line that gives the text again when it is read, with quotation marks if it needs them.
+private func line(setting name: String, to text: String) -> String {
+    let spelling: String? = [text, "'\(text)'", "\"\(text)\""].first {
+        unquoted(ConfigurationFile.splitAtComment(" " + $0).value) == text
     }
-    return text.utf8.first == UInt8(ascii: "'") ? "\"\(text)\"" : "'\(text)'"
+    return spelling.map { "\(name) = \($0)" } ?? "# A file cannot hold a value with # and both kinds of quotes.\n#\(name) ="
 }
 
 /// Breaks a text at spaces into lines of at most `columns` characters; a longer word has a line of its own.

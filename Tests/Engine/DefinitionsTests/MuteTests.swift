@@ -43,7 +43,7 @@ import Timestamps
     }
 
     @Test(arguments: [
-        ("{switches:[],comment:'x'}", "at least one of"), ("{kinds:'errors',devices:'a'}", "devices: unknown member"),
+        ("{comment:'x'}", "at least one of"), ("{kinds:'errors',devices:'a'}", "devices: unknown member"),
         ("{kinds:'error'}", "unknown kind"), ("{ports:'leaf1'}", "expected SWITCH:PORT"),
         ("{ports:'2001:db8::1'}", "expected SWITCH:PORT"),
         ("{ports:'2001:db8::1:2:3'}", "ambiguous"), ("{kinds:'errors',end:1798761600}", "looks like seconds"),

@@ -45,30 +45,17 @@ import Testing
         ("mutes:\n  a:\n    kinds: errors\n    switches: []\n", #"line 4: mute "a": switches: is empty"#),
         ("mutes:\n  a: {switches: x, kinds: ' '}", #"line 2: mute "a": kinds: is empty"#),
         (mitigating + "  tunnels:\n" + tunnel + " 7\n" + tunnel, "line 10: protection: tunnels[1].key: is empty"),
+        ("forwarding:\n  a: {address: 127.0.0.1, agents: ''}", #"line 2: forwarding "a": agents: is empty"#),
+        (mitigating + "  neighbors: ''\n", "line 4: protection: neighbors: is empty"),
+        // YAML would read the first as a string.
+        (#"{"maps": {"a": {"b": [9007199254740993]}}}"#, #"line 1, column 23: expected a number in "b""#),
+        ("thresholds:\n  a: {metric: b, value: 9007199254740993}", #"line 2: threshold "a": value: "9007199254740993" cannot"#),
+        (#"{"maps": {}, "maps": {}}"#, #"line 1, column 14: expected each member once, found the duplicate name "maps""#),
         // In braces, the parser that gets further has the real mistake.
         ("{flows: {a: {value: bytes}},\n maps: *none}", "line 2: unknown anchor"),
         (#"{"flows": {} "maps": {}}"#, "line 1, column 14: expected ',' or '}'"),
     ]
     private static let tunnel = "  - source: 192.0.2.1\n    destination: 192.0.2.2\n    key:"
-
-    private static let widened: [(String, String)] = [
-        ("forwarding:\n  a: {address: 127.0.0.1, agents: ''}", "agents"),
-        ("routes:\n  a: {prefix: 192.0.2.1, nexthop: 192.0.2.2, neighbors: []}", "neighbors"),
-        (mitigating + "  neighbors: ''\n", "neighbors"),
-    ]
-
-    @Test(arguments: widened) func otherEmptySelectorsAreWarnings(yaml: String, member: String) throws {
-        let warnings: [DefinitionWarning] = try plan(yaml).parsed.flatMap { $0.warnings }
-        let found: [String] = warnings.map { $0.error.description }
-        #expect(found.first?.hasPrefix(member + ": is empty") == true)
-    }
-
-    @Test func anEmptyAlternativeWidensNothing() throws {
-        let set = try plan(
-            "mutes: {a: {switches: [], ports: ['x:1']}}\nlabels: {a: {ports: [], vlans: 7, labels: {a: b}}}"
-        ).new
-        #expect(set.json(of: .mute, name: "a")?.text(indent: 0) == #"{"ports":["x:1"]}"#)
-    }
 
     @Test(arguments: [">", "|", ">-"]) func blockScalarsHaveNoFinalLineEnd(style: String) throws {
         let yaml = """

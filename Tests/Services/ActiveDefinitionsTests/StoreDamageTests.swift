@@ -39,13 +39,13 @@ import Testing
         let scratch = try Scratch()
         let kept = [
             ("flows", "{\"typo\":{\"keys\":\"ipsorce\",\"value\":\"bytes\",\"filter\":\"vlan=x\"}}", 2),
-            ("topology", "{\"links\":null}", 1),
+            ("topology", "{\"node\":{}}", 1),
         ]
         for (member, content, _) in kept { try scratch.write("\(member).json", "{\"version\":7,\"\(member)\":\(content)}") }
         let before = try kept.map { try scratch.text("\($0.0).json") }
         let loaded = try load(scratch.path)
         #expect(loaded.set.json(of: .flow, name: "typo")?.object?["keys"] == .string("ipsorce") && loaded.set.version == 7)
-        #expect(loaded.set.topology.json.text(indent: 0).contains("\"links\":null"))
+        #expect(loaded.set.topology.json.text(indent: 0).contains("\"node\":{}"))
         #expect(loaded.messages.count == 3 && loaded.messages.allSatisfy { $0.hasSuffix("the definition remains active") })
         #expect(loaded.messages.first?.contains("flow \"typo\": keys, character 0: unknown flow key 'ipsorce'") == true)
         #expect(try kept.map { try scratch.text("\($0.0).json") } == before, "nothing is written")

@@ -38,17 +38,6 @@ import Testing
         #expect(try RelaxedJSON.parse(value.bytes(indent: 3), sizeMax: 1000) == value)
     }
 
-    @Test func duplicateNamesAreReported() throws {
-        func warnings(_ text: String) throws -> [String] {
-            var all: [String] = []
-            _ = try RelaxedJSON.parse(Array(text.utf8), sizeMax: 10_000) { all.append($0) }
-            return all
-        }
-        #expect(try warnings("{x:[{a:1,\n 'a':2}]}") == [#"line 2, column 2: duplicate name "a"; only its last value is used"#])
-        #expect(try warnings("{a:{b:1},a:{b:1},b:{a:2}}").isEmpty)
-        #expect(try warnings("{" + (0..<100).map { "n\($0 % 20):\($0)," }.joined() + "}").count == 5)
-    }
-
     static let refused: [(String, String)] = [
         ("", "line 1, column 1: expected a value"),
         ("  \n ", "line 2, column 2: expected a value"),

@@ -70,65 +70,55 @@ def test_an_error_changes_nothing(directory):
         check("or stored", not list(directory.glob("flows.json*")))
 
 
-def test_an_empty_selector_is_rejected_in_a_file_and_a_warning_in_a_request(directory):
-    mute = {"switches": [], "kinds": ["errors"]}
+def test_an_empty_selector_is_rejected(directory):
+    rule = {"match": {"destination": None, "protocol": "=6"}, "then": {"traffic-rate": "0"}}
     file = directory / "define.json"
-    file.write_text(json.dumps({"mutes": {"a": mute}}, indent=1))
+    file.write_text(json.dumps({"rules": {"a": rule}}, indent=1))
     done = command("serve", "--define", file, "--check")
-    check("--define", done.returncode == 1 and 'line 4: mute "a": switches: is empty' in done.stderr, done.stderr)
-    file.write_text(json.dumps({"mutes": {"a": mute | {"switches": None}}}))
-    done = command("serve", "--define", file, "--check")
-    check("null in JSON", done.returncode == 0 and "switches: is empty" in done.stderr, done.stderr)
+    check("--define", 'line 5: rule "a": match.destination: is empty' in done.stderr and done.returncode, done.stderr)
 
-    tunnel = {"source": "192.0.2.1", "destination": "192.0.2.2", "key": None}
-    threshold = {"metric": "ifinoctets", "value": 1, "filter": {"label.site": ["ams", ""]}}
-    options = [*LOOPBACK, "--data-dir", directory / "data"]
-    with serving(*options) as server:
-        for path, body, warning in [
-            ("/mute/a/json", mute, "switches: is empty, so it matches any switch"),
-            ("/mute/json", {"b": mute}, "switches: is empty, so it matches any switch"),
-            ("/protection/json", {"tunnels": [tunnel]}, "tunnels[0].key: is empty, so it matches any key"),
-            ("/flow/a/json", {"value": "bytes", "filter": ""}, "filter: is empty, so it matches any packet"),
-            ("/mute/d/json", {"filter": {"label.site": ""}}, "filter.label.site: has an empty pattern"),
-            ("/threshold/a/json", threshold, "filter.label.site: has an empty pattern"),
-            ("/mute/c/json", {"switches": "leaf1\nleaf2"}, "contains a line end"),
+    mute = {"switches": [], "kinds": ["errors"]}
+    with serving(*LOOPBACK) as server:
+        for path, body, message in [
+            ("/bgp/flow/a/json", rule, "match.destination: is empty"),
+            ("/mute/json", {"b": mute}, "switches: is empty"),
+            ("/definitions/json", {"mutes": {"b": mute}}, "switches: is empty"),
+            ("/flow/a/json", {"value": "bytes", "match": ""}, "match: is empty"),
+            ("/flow/a/json", {"value": "bytes", "match": "src 10.0.0.1/8"}, "has host bits set"),
+            ("/workloads/a/json", {"addresses": ["10.0.0.1/8"]}, "has host bits set"),
         ]:
             response = server.ask(path, "PUT", body=json.dumps(body))
-            check(path, response.status == 204 and warning in response.headers.get("warning", ""), response.headers)
-    with serving(*options) as server:
-        equal("the stored mute", server.json("/mute/a/json"), {"kinds": ["errors"]})
-        equal("the stored tunnel", server.json("/protection/json")["tunnels"], [tunnel])
-        equal("their export applies", apply(server, run(server, "export").stdout), "No changes\n")
+            check(path, response.status == 400 and message in response.text, response.text)
+        equal("nothing is defined", server.json("/definitions/json"), {})
+        response = server.ask("/flow/a/json", "PUT", body=json.dumps({"value": "bytes", "filter": ""}))
+        equal("what sFlow-RT's clients send", (response.status, response.headers["warning"]), (204, None))
+        response = server.ask("/mute/c/json", "PUT", body=json.dumps({"switches": "leaf1\nleaf2"}))
+        check("a line end", response.status == 204 and "contains a line end" in response.headers["warning"])
 
 
-def test_what_a_request_has_stored_can_be_restored(directory):
-    tunnel = {"source": "192.0.2.1", "destination": "192.0.2.2"}
-    protection = {"groups": {"g": {"prefixes": ["192.0.2.0/24"]}}, "neighbors": []}
-    forwarding = {"address": "127.0.0.1", "agents": []}
-    file = directory / "define"
-    file.write_text(text := json.dumps({"protection": protection, "forwarding": {"f": forwarding}}))
-    done = command("serve", "--define", file, "--check")
-    check("other empty selectors are warnings", done.returncode == 0 and "agents: is empty" in done.stderr, done.stderr)
-
-    with clustered(workers=0, options=["--http-hostname", "127.0.0.1"]) as cluster:
-        server = cluster.front
-        wait_until("it leads", lambda: server.leads, 30)
-        check("also for apply", "neighbors: is empty" in run(server, "diff", text).stderr)
-        for path, body in [
-            ("/protection/json", protection | {"learn": None, "tunnels": [tunnel | {"key": None}]}),
-            ("/forwarding/f/json", forwarding),
-            ("/label/a/json", {"switches": [], "name": "  ", "labels": {"site": "ams"}}),
-        ]:
-            equal(path, server.ask(path, "PUT", body=json.dumps(body)).status, 204)
+def test_what_release_0_7_has_stored_is_spelled_out(directory):
+    tunnel = {"source": "198.51.100.1", "destination": "198.51.100.2"}
+    stored = {"groups": {"g": {"prefixes": ["203.0.113.135/21"]}}, "neighbors": [], "tunnels": [tunnel | {"key": None}]}
+    protection = {"groups": {"g": {"prefixes": ["203.0.112.0/21"]}}, "tunnels": [tunnel]}
+    (directory / "protection.json").write_text(json.dumps({"protection": stored | {"learn": None}}))
+    (directory / "mutes.json").write_text(json.dumps({"mutes": {"a": {"filter": {"label.site": ["ams", ""]}}}}))
+    mute = {"filter": {"label.site": ["ams", {"empty": True}]}}
+    with serving(*LOOPBACK, "--data-dir", directory) as server:
+        for path, body in [("/protection/json", protection | {"learn": None}), ("/mute/a/json", mute)]:
+            equal(path, server.json(path), body)
+            equal("a PUT accepts it", server.ask(path, "PUT", body=json.dumps(body)).status, 204)
         exports = [run(server, "export", None, "--format", form).stdout for form in ("json", "yaml")]
+    with clustered(workers=0, options=["--http-hostname", "127.0.0.1"]) as cluster:
+        wait_until("it leads", lambda: cluster.front.leads, 30)
+        equal("a request", cluster.front.ask("/protection/json", "PUT", body=json.dumps(stored)).status, 400)
+        for export in exports:
+            apply(cluster.front, export)
+            equal("apply", cluster.front.json("/definitions/json"), {"protection": protection, "mutes": {"a": mute}})
         exports.append(command("coordinator", "--store", cluster.store, "--export-definitions").stdout)
     for export in exports:
-        file.write_text(export)
-        done = command("serve", "--define", file, "--check")
-        check("--define", done.returncode == 0 and "is empty" not in done.stderr, done.stderr)
-        with serving(*LOOPBACK) as server:
-            apply(server, export)
-            equal("apply", server.json("/protection/json")["tunnels"], [tunnel])
+        (directory / "define").write_text(export)
+        done = command("serve", "--define", directory / "define", "--check")
+        equal("--define", done.returncode, 0)
 
 
 def test_the_stored_form_of_a_route_limit(directory):

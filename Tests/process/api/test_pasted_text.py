@@ -1,5 +1,6 @@
 """Files and request bodies as people save and paste them."""
 
+from security.accounts import command
 from weirtest import *
 from weirtest.scripts import LOOPBACK
 
@@ -10,13 +11,13 @@ TOPOLOGY = '{"links": {\n' + LINK % (1, 1) + ",\n" + LINK % (2, 2) + "}}"
 
 def test_duplicate_names(directory):
     (directory / "define.json").write_text('{"topology": ' + TOPOLOGY + "}")
-    with serving(*LOOPBACK, "--define", directory / "define.json") as server:
-        wait_until(
-            "a warning for the file",
-            lambda: any('define.json: line 3, column 1: duplicate name "l1"' in line for line in server.errors),
-        )
-        warning = server.ask("/topology/json", "PUT", body=TOPOLOGY).headers["warning"] or ""
-        check("a warning for the request", r"line 3, column 1: duplicate name \"l1\"" in warning, warning)
+    message = 'line 3, column 1: expected each member once, found the duplicate name "l1"'
+    done = command("serve", "--define", directory / "define.json", "--check")
+    check("a file", done.returncode == 1 and message in done.stderr, done.stderr)
+    with serving(*LOOPBACK) as server:
+        for path in ["/topology/json", "/topology/import/json", "/definitions/json", "/mute/json", "/workloads/a/json"]:
+            response = server.ask(path, "PUT", body=TOPOLOGY)
+            check(path, response.status == 400 and message in response.json["error"]["message"], response.text)
 
 
 def test_tokens_and_settings(directory):

@@ -49,13 +49,13 @@ def test_earlier_definitions(directory: pathlib.Path) -> None:
         equal("all flows are in force as they were", sorted(server.json("/flow/json")), ["good", "more", "typo"])
         equal("with their words", server.json("/flow/typo/json")["keys"], "ipsorce")
         equal("the threshold is there", server.json("/threshold/high/json")["metric"], "ifinutilisation")
-        equal("the topology is there", server.json("/topology/json"), {"version": 2, "links": None, "node": {}})
+        equal("the topology is there", server.json("/topology/json"), {"version": 2, "node": {}})
         log = "\n".join(server.errors)
         for word in [
             "did you mean ipsource?",
             "did you mean bytes?",
             "did you mean vlan?",
-            "links: must not be null",
+            "did you mean nodes?",
             "plugins.mailFrom",
         ]:
             check(f"the log says: {word}", word in log, log)

@@ -254,9 +254,13 @@ def test_warnings(directory):
     rules = {"site": {"switches": ["rack7"], "labels": {"site": "ams"}}}
     with replayed(two_switches(directory), *define(directory, names=NAMES, mutes=mutes, labels=rules)) as server:
         check_named(server)
+        # The other switch reports this name, which still selects it.
+        taken = {"name": "Leaf"}
+        for path, body in [(f"name/{BARE}", taken), ("name", {BARE: taken}), ("definitions", {"names": {BARE: taken}})]:
+            response = server.ask(f"/{path}/json", "PUT", body=json.dumps(body))
+            check(path, response.status == 400 and f"{LEAF} already has the name" in response.text, response.text)
         for agent, body, expected in [
             (BARE, {"name": "edge", "ports": {"1": "peer"}}, r"mute \"assigned\" uses the former name \"transit\""),
-            (BARE, {"name": "leaf"}, f"{LEAF} also has the name"),
             (LEAF, {"name": "rack7", "ports": {"swp1": "swp2"}}, f"ifIndex 2 of {LEAF} also has the name"),
             (LEAF, {"name": "rack7", "ports": {"swp1": "a", "1": "b"}}, f"is ifIndex 1 of {LEAF}, whose entry"),
         ]:

@@ -3,6 +3,17 @@
 import Testing
 
 @Suite struct ErrorTests {
+    @Test(arguments: ["protect", "sflow.allow", "sflow.allow.agents", "snmp.allow", "anonymous.write", "auth.proxy", "pfc.reversed"])
+    func hostBits(name: String) {
+        let problem = #""203.0.113.135/21" has host bits set; write 203.0.113.135 for the address, or 203.0.112.0/21 for the network"#
+        #expect(messages(["-D\(name)=10.0.0.0/8, 203.0.113.135/21"]) == ["\(name) from -D\(name): \(problem)"])
+    }
+
+    @Test(arguments: ["sflow.allow", "sflow.allow.agents", "snmp.allow"], ["", ",", "''", "'', ''", "# 10.0.0.0/8"])
+    func anEmptyAllowList(name: String, value: String) {
+        #expect(messages([], file: "\(name) = \(value)").map { $0.hasPrefix(name) } == [true])
+    }
+
     @Test func badValuesNameEverything() {
         #expect(
             messages([], file: "# x\n\nsflow.port = 70000\n")
@@ -19,12 +30,6 @@ import Testing
         #expect(
             messages([], environment: ["RTPROP": "-Dhttp.port=x"])
                 == ["http.port: x from -Dhttp.port in environment variable RTPROP: expected a port from 0 to 65535"])
-        #expect(
-            messages([], file: "http.port = 1 # the web")
-                == [
-                    "http.port: 1 # the web from weir.conf line 1: expected a port from 0 to 65535; "
-                        + "comments must be on their own line"
-                ])
     }
 
     @Test(arguments: [

@@ -156,17 +156,40 @@ import Testing
         #expect(resolution.warnings == ["http-port from f line 3 overrides line 1"])
     }
 
-    @Test func aTrailingCommentWarns() throws {
-        let resolution = try resolve(["--config=f"], files: ["f": "data.dir = /x  # history\n"])
-        #expect(resolution.settings.dataDir == "/x  # history")
-        #expect(resolution.warnings.count == 1)
-        #expect(resolution.warnings.first?.hasPrefix("data.dir from f line 1: # and what follows is part") == true)
-        #expect(try resolve([], environment: ["WEIR_DATA_DIR": "/x # history"]).warnings.count == 1)
-
+    @Test(arguments: [
+        ("/x  # history", "/x"), ("/x\t#history", "/x"), ("/x#1", "/x#1"), ("/x#1 # 2", "/x#1"), ("/it's # Ann's", "/it's"),
+        (#""/x #1""#, "/x #1"), (#""/x #1" # the "first""#, "/x #1"), ("'#x' # y", "#x"), (#"'/x "a" #1'"#, #"/x "a" #1"#),
+    ])
+    func comments(written: String, value: String) throws {
+        let resolution = try resolve(["--config=f"], files: ["f": "data.dir = \(written)\n"])
+        #expect(resolution.settings.dataDir == value)
+        #expect(resolution.warnings.isEmpty)
         let dump = SettingsTable.weir.dump(resolution.settings)
-        #expect(try resolve(["--config=f"], files: ["f": dump]).settings.dataDir == "/x  # history")
-        for file in [dump, "data.dir = /x#1", #"data.dir = "/x #1""#] {
-            #expect(try resolve(["--config=f"], files: ["f": file]).warnings.isEmpty)
-        }
+        #expect(try resolve(["--config=f"], files: ["f": dump]).settings.dataDir == value)
+    }
+
+    @Test func commentsInLists() throws {
+        let file = ["f": "script.file = a, 'b #1' # , c\nhttp.port = # the default\ndata.dir=#x"]
+        let settings = try resolve(["--config=f"], files: file).settings
+        #expect(settings.scriptFile == ["a", "b #1"])
+        #expect(settings.httpPort == 8008)
+        #expect(settings.dataDir == "#x")
+    }
+
+    @Test(arguments: ["data.dir = #x", "snmp.community = #hunter2", "snmp.community = north #hunter2"])
+    func aCommentThatMayBeTheValue(line: String) {
+        let found = messages([], file: line)
+        #expect(found.count == 1 && found[0].contains("put the value in quotes") && !found[0].contains("hunter2"))
+    }
+
+    @Test func aVariableHasNoComment() throws {
+        let resolution = try resolve([], environment: ["WEIR_DATA_DIR": "/x # history"])
+        #expect(resolution.settings.dataDir == "/x # history")
+        #expect(resolution.warnings.count == 1)
+    }
+
+    @Test func aDumpOmitsWhatAFileCannotHold() throws {
+        let dump = SettingsTable.weir.dump(try resolve(["--data-dir", #"/it's "a" #1"#]).settings)
+        #expect(dump.contains("both kinds of quotes.\n#data.dir =\n"))
     }
 }

@@ -79,3 +79,6 @@ extension Setting {
 
     var names: [String] { [name] + aliases.filter { $0.expected == nil }.map(\.name) }
 }
+
+/// The value as a file must have it.
+func inFile(_ value: String) -> String { value.contains(" #") ? "'\(value)'" : value }

@@ -58,14 +58,14 @@ import Testing
                 resolve(base + ["-D\(given)=\(value)"]),
                 resolve(base + ["-D", "\(given)=\(value)"]),
                 resolve(base, environment: [variable: value]),
-                resolve(base, environment: ["WEIR_CONFIG": "f"], files: ["f": "\(given) = \(value)"]),
-                resolve(base + ["--config", "f"], files: ["f": "\t\(given)=\(value)\n"]),
-                resolve(base + ["--config=f"], files: ["f": "# x\r\n\r\n\(dashed) =\(value) \r\n"]),
+                resolve(base, environment: ["WEIR_CONFIG": "f"], files: ["f": "\(given) = \(inFile(value))"]),
+                resolve(base + ["--config", "f"], files: ["f": "\t\(given)=\(inFile(value)) # x\n"]),
+                resolve(base + ["--config=f"], files: ["f": "# x\r\n\r\n\(dashed) =\(inFile(value)) \r\n"]),
             ]
             let expected = setting.canonical(value)
             for way in ways {
                 #expect(way.settings.value(of: setting).text == expected, "\(given)=\(value)")
-                let mayBeComment = value.contains(" #") && !way.settings.value(of: setting).origin.isCommandLine
+                let mayBeComment = value.contains(" #") && way.settings.value(of: setting).origin == .environment(variable: variable)
                 #expect(way.warnings.map { $0.contains("is part of the value") } == (mayBeComment ? [true] : []))
             }
             #expect(ways[4].settings.value(of: setting).origin == .environment(variable: variable))
@@ -82,7 +82,7 @@ import Testing
         }
         let value = try #require(setting.sampleValues.last)
         let base = setting.sampleArguments + ["--config=f"]
-        let file = ["f": "\(name) = \(value)"]
+        let file = ["f": "\(name) = \(inFile(value))"]
         let variable = SettingName.environmentVariable(name)
         #expect(try resolve(base, files: file).settings.value(of: setting).text == setting.canonical(value))
         guard name != "write" else { return }
@@ -112,7 +112,7 @@ import Testing
                 isGiven = true
                 return value
             }
-            for path in ["a", "b"] { if let value = draw() { files[path] = "\(setting.name)=\(value)" } }
+            for path in ["a", "b"] { if let value = draw() { files[path] = "\(setting.name)=\(inFile(value))" } }
             if let value = draw() { environment["RTPROP"] = value.contains(" ") ? nil : "-D\(setting.name)=\(value)" }
             if let value = draw() { environment[SettingName.environmentVariable(setting.name)] = value }
             if let value = draw() { arguments.append("\(SettingName.option(setting.name))=\(value)") }
@@ -134,7 +134,7 @@ import Testing
             let conflicting: Set = ["app.source", "app.action", "demo", "coordinator", "metrics.timeout.min", "target", "write"]
             for setting in Self.inFiles where !conflicting.contains(setting.name) {
                 guard round > 0, let value = setting.sampleValues.randomElement(using: &random) else { continue }
-                file += "\(setting.name) = \(setting.name == "metrics.timeout.max" ? "700" : value)\n"
+                file += "\(setting.name) = \(setting.name == "metrics.timeout.max" ? "700" : inFile(value))\n"
             }
             let needs = "job = decode\nreplay = x.pcap\nwrite = y.pcap\ncoordinator = c:7343\ncollectors = a.example\nusers.file = u\n"
             let arguments = [command.rawValue, "--config=f"] + ([.backup, .restore].contains(command) ? ["weir.backup"] : [])

@@ -14,7 +14,7 @@ extension RouteRequest {
         }
         guard text.count <= bytesMax else { throw HTTPProblem(413, "the request body exceeds \(bytesMax) bytes") }
         do throws(JSONSyntaxError) {
-            return try RelaxedJSON.parse(text, sizeMax: bytesMax) { warnings.add(.duplicateMember, $0) }
+            return try StrictJSON.parse(text, sizeMax: bytesMax)
         } catch {
             throw HTTPProblem(400, error.description, code: .invalidJSON)
         }

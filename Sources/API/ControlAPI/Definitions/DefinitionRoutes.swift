@@ -161,6 +161,9 @@ private struct DefinitionResource: Sendable {
             {
                 return HTTPResponse(status: 204)
             }
+            if let names = await ownSwitchNames() {
+                _ = try await answering { try names.check(definition, named: name, replacing: service.active) }
+            }
             let change = try await ruleChange(of: request)
             let response = try await service.change(.put(name: name, definition).by(request.caller.script))
             try await change?.finish(named: [name])
@@ -179,20 +182,33 @@ private struct DefinitionResource: Sendable {
             try rejectLargeArray(in: request)
             document.set(kind.member, try request.json(bytesMax: configuration.bytesMax(of: kind)))
             let change = try await ruleChange(of: request)
+            let members = document[kind.member]?.object?.members ?? []
             let response = try await answering {
+                try await rejectNamesOfOtherSwitches(in: members)
                 try await service.apply(DefinitionDocument(json: .object(document)), by: request.caller.script)
             }
-            let members = document[kind.member]?.object?.members ?? []
-            for member in members { warn(about: DefinitionID(kind, name: member.name), body: member.value, request) }
+            for member in members { warn(about: DefinitionID(kind, name: member.name), request) }
             try await change?.finish(named: members.map(\.name))
             return response
         }
     }
 
+    /// nil for other kinds than assigned names.
+    private func ownSwitchNames() async -> OwnSwitchNames? { kind == .assignedName ? await configuration.fabric?.ownSwitchNames() : nil }
+
+    private func rejectNamesOfOtherSwitches(in members: [JSONObject.Member]) async throws {
+        guard let names = await ownSwitchNames() else { return }
+        for member in members {
+            // Applying the document reports an invalid body.
+            guard let definition = try? Definition(kind, json: member.value) else { continue }
+            try names.check(definition, of: DefinitionID(kind, name: member.name), replacing: service.active)
+        }
+    }
+
     /// For one of several definitions that a request has set.
-    private func warn(about id: DefinitionID, body: JSONValue, _ request: RouteRequest) {
+    private func warn(about id: DefinitionID, _ request: RouteRequest) {
         let ineffective = service.active.definition(of: kind, name: id.name)?.ineffectiveParts(at: DefinitionService.now)
-        for error in kind.emptySelectors(in: body).map(\.error) + (ineffective ?? []) {
+        for error in ineffective ?? [] {
             request.warnings.add(ResponseWarning(suspecting: id.locating(error)))
         }
     }
@@ -306,13 +322,12 @@ private struct DefinitionResource: Sendable {
             let current = service.active
             let name = kind.isOnlyOne ? "" : request.parameter("name")
             let edited = kind == .notification && request.text("keepSecrets") == "true" ? current.notifications[name] : nil
-            let read = { @Sendable [kind, responseWarnings = request.warnings] in
+            let read = { @Sendable [kind] in
                 if text.count > DefinitionRoutes.quickBytes {
                     try current.checkLists(of: kind, named: name, listedCount: RelaxedJSON.listedCount(text))
                 }
-                let parsed = try RelaxedJSON.parse(text, sizeMax: bytesMax) { responseWarnings.add(.duplicateMember, $0) }
-                let json = kind.restForm(of: parsed)
-                var warnings = kind.emptySelectors(in: json).map { DefinitionWarning($0.error, isRefusal: false) }
+                let json = kind.restForm(of: try StrictJSON.parse(text, sizeMax: bytesMax))
+                var warnings: [DefinitionWarning] = []
                 return (try Definition(kind, json: edited?.addingSecrets(to: json) ?? json, &warnings), warnings)
             }
             // Parsing a long request takes up to a second, so do not block other requests.

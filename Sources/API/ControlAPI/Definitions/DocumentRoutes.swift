@@ -62,11 +62,13 @@ struct DocumentRoutes: Sendable {
         let resumes = try request.isSet(Self.resumeMitigation.name)
         // Definitions can be applied before any worker has joined.
         let seen = await configuration.seen(true, nil).union(configuration.seen(false, nil))
+        let ownNames = await configuration.fabric?.ownSwitchNames()
         let makePlan = { @Sendable (declared: DeclaredDefinitions) throws -> DefinitionPlan in
             do {
                 let plan = try declared.plan(applying: text, prunes: prunes, resumesMitigation: resumes)
                 try authorize(plan.withSecrets + (applies ? plan.changed : []), in: plan.old, for: request.caller)
                 try check(plan, seen: seen, request)
+                for (id, definition, _) in plan.parsed { try ownNames?.check(definition, of: id, replacing: plan.old) }
                 return plan
             } catch let error as DefinitionError {
                 throw HTTPProblem(400, text.describe(error), code: .invalidDefinition)
@@ -95,17 +97,12 @@ struct DocumentRoutes: Sendable {
     }
 
     private func text(of request: RouteRequest) async throws -> DefinitionText {
-        let text = try await refusingInvalidChanges {
+        try await refusingInvalidChanges {
             // Even one copy of the body is large.
             try DefinitionText.checkOpening(of: request.http.body.readableBytesView)
             let bytes = Array(buffer: request.http.body)
             return try await onFileThread { try DefinitionText(bytes, sizeMax: .max, valuesMax: RelaxedJSON.valuesMax) }
         }
-        // With `prune`, an ignored section would be deleted.
-        if let duplicate = text.duplicates.first {
-            throw HTTPProblem.badRequest(String(duplicate.prefix { $0 != ";" }))
-        }
-        return text
     }
 
     private func authorize(_ ids: [DefinitionID], in set: DefinitionSet, for caller: Caller) throws {
@@ -163,4 +160,11 @@ struct DocumentRoutes: Sendable {
 
 extension DefinitionPlan {
     fileprivate var changedRules: [String] { changed.filter { $0.kind == .label }.map(\.name) }
+}
+
+extension OwnSwitchNames {
+    /// For one of several definitions, which the error names.
+    func check(_ definition: Definition, of id: DefinitionID, replacing old: DefinitionSet) throws(DefinitionError) {
+        do throws(DefinitionError) { try check(definition, named: id.name, replacing: old) } catch { throw id.locating(error) }
+    }
 }

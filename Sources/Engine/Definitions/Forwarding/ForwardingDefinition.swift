@@ -13,7 +13,8 @@ package struct ForwardingDefinition: DefinitionValue, Hashable {
         let members = try MemberReader(json, at: "", what: "an object such as {\"address\":\"10.0.0.9\",\"port\":6343}")
         members.warnAboutOthers(than: ["address", "port", "agents"], knownElsewhere: ["state"], &warnings)
         collector = try CollectorEndpoint(members, host: "address", port: "port")
-        agents = try members.parsedList("agents", expected: "an address or a prefix", AddressPrefix.init)
+        try members.rejectEmpty("agents", selecting: "all agents")
+        agents = try members.prefixes("agents", countMax: DefinitionLimits.forwardingFilterItems)
     }
 
     package var json: JSONValue {

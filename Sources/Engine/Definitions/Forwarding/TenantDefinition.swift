@@ -42,7 +42,7 @@ package struct TenantDefinition: DefinitionValue, Hashable {
         filters.warnAboutOthers(than: TenantDefinition.filterNames, &warnings)
         ifIndexes = try filters.parsedList("ifindex", expected: "AGENT_IFINDEX, such as 10.0.0.1_12", Port.init(_:))
         ifNames = try filters.parsedList("ifname", expected: "AGENT_IFNAME, such as 10.0.0.1_swp5", Port.init(_:))
-        prefixes = try filters.parsedList("cidr", expected: "an address or a prefix", AddressPrefix.init)
+        prefixes = try filters.prefixes("cidr", countMax: DefinitionLimits.forwardingFilterItems)
         macAddresses = try filters.parsedList(
             "mac", expected: "a MAC address such as 020000AA00BB", NextHops.macAddress)
         guard !(ifIndexes.isEmpty && ifNames.isEmpty && prefixes.isEmpty && macAddresses.isEmpty) else {

@@ -31,11 +31,14 @@ package struct LabelRule: DefinitionValue {
         let members = try MemberReader(
             json, at: "", what: #"an object such as {"switches":["ams1-*"],"labels":{"site":"ams1"}}"#)
         try members.rejectOthers(than: Self.conditions + ["prefixes", "vlans", "vnis", "labels", "state"])
+        try members.rejectEmpty("switches", selecting: "any switch")
+        try members.rejectEmpty("ports", selecting: "a rule without this condition")
+        try members.rejectEmpty("prefixes", "vlans", "vnis", selecting: "a rule that labels none of these")
         switches = Wildcards(switches: try members.nameList("switches"))
         ports = try PortPatterns(members.nameList("ports"), requiresSwitch: false)
         name = try Self.pattern("name", in: members)
         description = try Self.pattern("description", in: members)
-        prefixes = try Self.prefixes(in: members)
+        prefixes = try members.prefixes("prefixes", countMax: DefinitionLimits.muteItems)
         let segmentLists = [try SegmentList(.vlan, in: members), try SegmentList(.vni, in: members)]
         segments = segmentLists.flatMap(\.segments)
         let groupCount = [name, description].reduce(0) { $0 + ($1?.groupCount ?? 0) }
@@ -45,7 +48,7 @@ package struct LabelRule: DefinitionValue {
         let lists = [("switches", switches.texts), ("ports", ports.texts), ("prefixes", prefixes.map(\.description))]
         for (member, list) in lists where !list.isEmpty { object.set(member, .array(list.map(JSONValue.string))) }
         for member in ["name", "description"] {
-            if let text = try members.text(member), !text.isEmpty { object.set(member, .string(text)) }
+            if let text = try members.text(member) { object.set(member, .string(text)) }
         }
         let hasCondition = Self.conditions.contains { object[$0] != nil }
         for list in segmentLists { list.add(to: &object) }
@@ -108,7 +111,7 @@ package struct LabelRule: DefinitionValue {
 
     private static func pattern(_ member: String, in members: MemberReader) throws(DefinitionError) -> CapturingPattern?
     {
-        guard let text = try members.text(member), !text.isEmpty else { return nil }
+        guard let text = try members.expression(member, selecting: "any \(member)") else { return nil }
         let pattern: CapturingPattern
         do throws(Pattern.SyntaxError) {
             pattern = try CapturingPattern(text)
@@ -121,13 +124,6 @@ package struct LabelRule: DefinitionValue {
             throw DefinitionError(.limitExceeded, at: member, "the regular expression is too complex")
         }
         return pattern
-    }
-
-    private static func prefixes(in members: MemberReader) throws(DefinitionError) -> [AddressPrefix] {
-        try members.nameList("prefixes").map { text throws(DefinitionError) in
-            if let prefix = AddressPrefix(text) { return prefix }
-            throw DefinitionError(.badValue, at: "prefixes", "expected an address prefix, found \(shown(text))")
-        }
     }
 
     private static func labels(in members: MemberReader, groupCount: Int) throws(DefinitionError) -> LabelSet {

@@ -21,7 +21,7 @@ extension LabelSelector {
     var json: JSONValue {
         var object = JSONObject()
         for condition in conditions {
-            object.set(Self.prefix + condition.name, .array(condition.values.texts.map(JSONValue.string)))
+            object.set(Self.prefix + condition.name, JSONValue(patterns: condition.values.texts))
         }
         return .object(object)
     }

@@ -51,17 +51,8 @@ extension MemberReader {
         return number
     }
 
-    func prefixes(_ name: String, _ warnings: inout [DefinitionWarning]) throws(DefinitionError) -> [AddressPrefix] {
-        var prefixes: [AddressPrefix] = []
-        for text in try list(name, countMax: ProtectionLimits.prefixes) {
-            guard let prefix = AddressPrefix(text) else {
-                throw DefinitionError(
-                    .badValue, at: place(of: name), "expected prefixes such as 192.0.2.0/24, found \(shown(text))")
-            }
-            warnings.checkHostBits(of: text, at: place(of: name), reason: .badValue)
-            prefixes.append(prefix)
-        }
-        return prefixes
+    func prefixes(_ name: String) throws(DefinitionError) -> [AddressPrefix] {
+        try prefixes(name, countMax: ProtectionLimits.prefixes)
     }
 
     func address(_ name: String, isIPv6: Bool) throws(DefinitionError) -> IPAddress? {

@@ -41,7 +41,7 @@ package struct ProtectionDefinition: DefinitionValue {
             json, at: "", what: "an object such as {\"groups\":{\"web\":{\"prefixes\":[\"192.0.2.0/24\"]}}}")
         try members.refuseOthers(than: ProtectionDefinition.members)
         var policy = Policy()
-        policy.groups = try ProtectionDefinition.groups(members, &warnings)
+        policy.groups = try ProtectionDefinition.groups(members)
         policy.mode = try members.choice("mode") ?? policy.mode
         if members.value("mode") == nil { try ProtectionDefinition.rejectModes(of: policy.groups) }
         policy.actions = try members.actions("actions") ?? policy.actions
@@ -54,9 +54,9 @@ package struct ProtectionDefinition: DefinitionValue {
         policy.prefixFactor = try members.amount("prefixFactor", in: 1...1e6) ?? policy.prefixFactor
         policy.widePrefixFactor = try members.amount("widePrefixFactor", in: 1...16) ?? policy.widePrefixFactor
         policy.outgoingFactor = try members.amount("outgoingFactor", in: 0...1e6) ?? policy.outgoingFactor
-        policy.exceptions = try members.prefixes("exceptions", &warnings)
-        policy.partners = try members.prefixes("partners", &warnings)
-        policy.excludedSources = try members.prefixes("excludeSources", &warnings)
+        policy.exceptions = try members.prefixes("exceptions")
+        policy.partners = try members.prefixes("partners")
+        policy.excludedSources = try members.prefixes("excludeSources")
         policy.tunnels = try Tunnel.declarations(in: members)
         policy.learnsTunnels = try members.flag("learnTunnels") ?? policy.learnsTunnels
         policy.hold = try members.amount("hold", in: 1...3600) ?? policy.hold
@@ -71,6 +71,7 @@ package struct ProtectionDefinition: DefinitionValue {
         policy.blackhole = blackhole
         policy.divert = try members.routeSettings(ProtectionDefinition.divertMembers)
         policy.upstreams = try ProtectionDefinition.upstreams(members)
+        try members.rejectEmpty("neighbors", selecting: "all neighbors")
         policy.neighbors = try members.list("neighbors", countMax: DefinitionLimits.definitionsPerKind)
         policy.aggregation = try members.choice("aggMode") ?? policy.aggregation
         addressGroup = try members.text("group")
@@ -99,9 +100,7 @@ package struct ProtectionDefinition: DefinitionValue {
         return "thresholds"
     }
 
-    private static func groups(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError)
-        -> [Policy.Group]
-    {
+    private static func groups(_ members: MemberReader) throws(DefinitionError) -> [Policy.Group] {
         guard let value = members.value("groups") else { return [] }
         let named = try MemberReader(value, at: "groups", what: "an object with a member for each group")
         var groups: [Policy.Group] = []
@@ -112,7 +111,7 @@ package struct ProtectionDefinition: DefinitionValue {
             try group.refuseOthers(than: [
                 "prefixes", "mode", "actions", "limits", "thresholds", "groupThresholds", "learn",
             ])
-            var read = Policy.Group(name: name, prefixes: try group.prefixes("prefixes", &warnings))
+            var read = Policy.Group(name: name, prefixes: try group.prefixes("prefixes"))
             let thresholds = try thresholdsMember(group)
             read.mode = try group.choice("mode")
             read.actions = try group.actions("actions")

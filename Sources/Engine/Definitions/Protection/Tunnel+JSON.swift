@@ -59,12 +59,14 @@ extension Tunnel {
             throw DefinitionError(
                 .badValue, at: members.place(of: "destination"), "must have the same IP version as the source")
         }
+        try members.rejectEmpty("key", selecting: "any key")
         let key = try members.integer("key", in: 0...Int(UInt32.max))
         self.init(source: source, destination: destination, greKey: key.map { UInt32($0) }, state: state)
     }
 
     private static func endpoint(_ name: String, in members: MemberReader) throws(DefinitionError) -> AddressPrefix {
         let text = try members.requiredText(name, meaning: "the outer \(name) address")
+        try rejectHostBits(in: text, at: members.place(of: name))
         // A prefix of length 0 would trust everybody's inner headers, or exempt every target.
         guard let prefix = AddressPrefix(text.trimmed), prefix.length > 0 else {
             throw DefinitionError(

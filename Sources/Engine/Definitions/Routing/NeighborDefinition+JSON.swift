@@ -42,6 +42,7 @@ extension NeighborDefinition: DefinitionValue {
             throw DefinitionError(.badValue, at: "holdTime", "expected 0, or at least 3 seconds")
         }
         if let seconds = try members.integer("restartTime", in: 0...4095) { restartTime = UInt16(seconds) }
+        try members.rejectEmpty("families", selecting: "the default families")
         let names = try members.list("families", countMax: 16)
         for (place, name) in names.enumerated() where Family(rawValue: name) == nil {
             let known = Family.allCases.map(\.rawValue).joined(separator: ", ")

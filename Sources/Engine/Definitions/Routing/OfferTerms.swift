@@ -23,6 +23,7 @@ package struct OfferTerms: Hashable, Sendable {
     private static let lifetimeMax = 315_360_000.0
 
     init(_ members: MemberReader) throws(DefinitionError) {
+        try members.rejectEmpty("neighbors", selecting: "all neighbors")
         neighbors = try members.list("neighbors", countMax: DefinitionLimits.definitionsPerKind, allowsNumbers: true)
         isWhileUp = try members.flag("whileUp") ?? false
         isForced = try members.flag("force") ?? false

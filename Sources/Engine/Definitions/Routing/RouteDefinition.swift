@@ -32,7 +32,7 @@ package struct RouteDefinition: DefinitionValue, Hashable {
                 .badValue, at: "prefix", "expected a prefix such as 203.0.113.0/24, or an address; found \(shown(text))"
             )
         }
-        warnings.checkHostBits(of: text, at: "prefix")
+        try rejectHostBits(in: text, at: "prefix")
         let nextHopText = try members.requiredText("nexthop", meaning: "the address that routers send the packets to")
         guard let nextHop = IPAddress(nextHopText), nextHop.isIPv6 == prefix.address.isIPv6 else {
             throw DefinitionError(
@@ -114,18 +114,5 @@ package struct RouteDefinition: DefinitionValue, Hashable {
         if attributes.origin != .igp { object.set("origin", .string("\(attributes.origin)")) }
         terms.addJSON(to: &object)
         return .object(object)
-    }
-}
-
-extension [DefinitionWarning] {
-    /// Refuses a prefix such as `203.0.113.7/3`: a typing error in the length would widen it to a large part of the
-    /// internet.
-    mutating func checkHostBits(of text: String, at place: String, reason: DefinitionError.Reason = .ambiguous) {
-        guard count < DefinitionWarning.countMax, let prefix = AddressPrefix(text),
-            let address = IPAddress(String(text.prefix { $0 != "/" })),
-            address != prefix.address
-        else { return }
-        let message = "\(shown(text)) has host bits set; write \(address) for the address, or \(prefix) for the network"
-        append(DefinitionWarning(DefinitionError(reason, at: place, message), isRefusal: true))
     }
 }

@@ -52,6 +52,7 @@ package struct RuleDefinition: DefinitionValue, Hashable {
             PacketMatch, [Member]
         )
     {
+        for name in members.names where name != "version" { try members.rejectEmpty(name, selecting: "any value") }
         var found: [(component: PacketMatch.Component, text: String)] = []
         for component in PacketMatch.Component.allCases {
             if let text = try members.conditionText(component.name) { found.append((component, text)) }
@@ -66,7 +67,7 @@ package struct RuleDefinition: DefinitionValue, Hashable {
             try explain(members.place(of: component.name)) { () throws(RuleError) in try match.set(component, to: text)
             }
             if [.destination, .source].contains(component) {
-                warnings.checkHostBits(of: text, at: members.place(of: component.name))
+                try rejectHostBits(in: text, at: members.place(of: component.name))
             }
         }
         for component in match.tautologies {

@@ -27,6 +27,7 @@ package struct SourceDefinition: DefinitionValue, Hashable {
         neighbor = try members.requiredText("neighbor", meaning: "the name of a BGP neighbor")
         neighbor6 = try members.text("neighbor6") ?? neighbor
         var agents: Set<IPAddress> = []
+        try members.rejectEmpty("agents", selecting: "all agents")
         let texts = try members.list("agents", countMax: DefinitionLimits.sourceAgents)
         for text in texts where !SourceDefinition.everybody.contains(text) {
             guard let agent = IPAddress(text) else {

@@ -55,7 +55,6 @@ package struct DeclaredDefinitions: Sendable {
             guard !contains(id) || body != set.exported(id) else { continue }
             do throws(DefinitionError) {
                 try text.rejectEmptyMembers(of: id)
-                try text.rejectEmptySelectors(of: id)
                 let isStopped = id.kind == .protection && set.isEmergencyStopActive && !resumesMitigation
                 try add(isStopped ? keepingEmergencyStop(in: body, &plan) : body, as: id, to: &plan)
             } catch {
@@ -78,7 +77,7 @@ package struct DeclaredDefinitions: Sendable {
     private func add(_ body: JSONValue, as id: DefinitionID, to plan: inout DefinitionPlan) throws(DefinitionError) {
         let secrets = id.kind.secretMembers(of: body)
         if let empty = secrets.first(where: { $0.value == .string("") }) { throw .emptyMember(at: empty.name) }
-        var warnings = id.kind.emptySelectors(in: body).map { DefinitionWarning($0.error, isRefusal: false) }
+        var warnings: [DefinitionWarning] = []
         let definition = try Definition(id.kind, json: set.addingSecrets(to: body, of: id), &warnings)
         // A wrongly indented definition looks like an unknown member of its neighbor, and would be pruned. Responses
         // have `state`, and topologies have the members of other tools.

@@ -9,8 +9,6 @@ package struct DefinitionText: Sendable {
     /// Without the top-level members that begin with `x-`, which hold YAML anchors.
     let json: JSONValue
     let isYAML: Bool
-    /// Names that a JSON object has twice. In YAML that is an error.
-    package private(set) var duplicates: [String] = []
     private let bytes: [UInt8]
 
     /// The part of a large text that `checkOpening` reads.
@@ -25,13 +23,12 @@ package struct DefinitionText: Sendable {
             throw DefinitionError(.syntax, at: "", error.message(about: "the document"))
         }
         self.bytes = bytes
-        var duplicates: [String] = []
         let parsed: JSONValue
         var isYAML = false
         do throws(JSONSyntaxError) {
-            parsed = try RelaxedJSON.parse(text, sizeMax: sizeMax, valuesMax: valuesMax) { duplicates.append($0) }
+            parsed = try StrictJSON.parse(text, sizeMax: sizeMax, valuesMax: valuesMax)
         } catch {
-            guard Self.mayBeYAML(bytes), text.count <= sizeMax else {
+            guard !error.isWellFormed, Self.mayBeYAML(bytes), text.count <= sizeMax else {
                 throw DefinitionError(.syntax, at: "", "\(error)")
             }
             parsed = try Self.yaml(bytes, jsonError: Self.looksLikeJSON(bytes) ? error : nil)
@@ -39,7 +36,6 @@ package struct DefinitionText: Sendable {
         }
         json = Self.withoutExtensions(parsed)
         self.isYAML = isYAML
-        self.duplicates = duplicates
     }
 
     /// Rejects a large text that begins as no definition document does, such as an export of samples. Parsing it would
@@ -85,13 +81,6 @@ package struct DefinitionText: Sendable {
         let depthMax = id.kind == .topology ? 1 : RelaxedJSON.depthMax
         guard let path = body(of: id).pathOfNull(depthMax: depthMax) else { return }
         throw .emptyMember(at: path.joined(separator: "."))
-    }
-
-    /// An unset variable must not extend a label or a mute to all switches, or a tunnel to all keys.
-    /// - Parameter allowsNull: whether `null` may stand for an omitted member.
-    func rejectEmptySelectors(of id: DefinitionID, allowsNull: Bool = false) throws(DefinitionError) {
-        let selectors: [EmptySelector] = id.kind.emptySelectors(in: body(of: id)).filter(\.isRejectedInFiles)
-        if let empty = selectors.first(where: { !(allowsNull && $0.isNull) }) { throw empty.error }
     }
 
     /// - Parameter jsonError: for a text that may be either. The parser that got further has found the real mistake.

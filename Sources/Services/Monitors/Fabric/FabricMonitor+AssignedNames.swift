@@ -1,5 +1,5 @@
-// Finds probable mistakes in a change of assigned names, or of the rules that use them. They are only warnings, because
-// definitions must stay valid whatever the switches report.
+// Finds probable mistakes in a change of assigned names, or of the rules that use them. Active definitions only get
+// warnings, because they must stay valid whatever the switches report.
 
 internal import AgentRecords
 internal import Bytes
@@ -12,6 +12,14 @@ internal import NetworkModel
 extension FabricMonitor {
     /// Each of them is compared with all switches, mutes and label rules.
     private static let checkedAgentsMax: Int = 32
+
+    package nonisolated func ownSwitchNames() async -> OwnSwitchNames {
+        var names = OwnSwitchNames()
+        for device in await report.survey.inventory.devices {
+            for name in device.ownNames { names.add(name, of: device.agent) }
+        }
+        return names
+    }
 
     package nonisolated func warnings(aboutNamesIn new: DefinitionSet, changedSince old: DefinitionSet) async
         -> [String]

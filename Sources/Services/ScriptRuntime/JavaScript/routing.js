@@ -50,6 +50,14 @@
       () => null,
     );
 
+  /** JSON omits a condition that is `undefined`, which would widen the rule. As `null` it is refused. */
+  const withAllConditions = (rule) => {
+    if (!rule || !rule.match || typeof rule.match !== 'object') return rule;
+    const match = { ...rule.match };
+    for (const name of Object.keys(match)) if (match[name] === undefined) match[name] = null;
+    return { ...rule, match };
+  };
+
   Object.assign(functions, {
     bgpAddNeighbor: (router, as, id, options, open, close) => {
       const wanted = options || {},
@@ -101,7 +109,7 @@
     },
     bgpRemoveRoute: (router, prefix) => isDone('DELETE', pathOf(router, prefix)),
     bgpRouteCount: (router) => countOf(path('bgp', 'routepusher', named(router), 'json')),
-    bgpAddFlow: (router, rule) => isDone('PUT', path('bgp', 'flowspec', named(router), 'json'), rule),
+    bgpAddFlow: (router, rule) => isDone('PUT', path('bgp', 'flowspec', named(router), 'json'), withAllConditions(rule)),
     bgpRemoveFlow: (router, rule) => isDone('DELETE', path('bgp', 'flowspec', named(router), 'json'), rule),
     bgpFlowCount: (router) => countOf(path('bgp', 'flowspec', named(router), 'json')),
     bgpTopPrefixes: topPrefixes('topprefixes'),

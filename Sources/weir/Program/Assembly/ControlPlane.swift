@@ -5,6 +5,7 @@ internal import ActiveDefinitions
 internal import AlertService
 internal import APISupport
 internal import BGPSpeaker
+internal import Bytes
 internal import Clocks
 internal import ClusterLeadership
 internal import Definitions
@@ -149,7 +150,7 @@ struct ControlPlane: Sendable {
             Protector.Dependencies(
                 queries: queries, definitions: definitions, counting: model.counting, events: node.events,
                 logEvents: node.logEvents,
-                datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect, notifier: attacks,
+                datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect.map(\.description), notifier: attacks,
                 speaker: node.speaker,
                 followerLosses: node.followerLosses,
                 mitigationObstacle: {

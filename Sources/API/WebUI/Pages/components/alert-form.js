@@ -3,7 +3,7 @@
 
 import { duration, plain } from '../format.js';
 import { get } from '../data/api.js';
-import { filterText, listText, parseFilter } from '../data/form-text.js';
+import { filterParameters, filterText, listText, parseFilter } from '../data/form-text.js';
 import { labelsInUse, locationLabels } from '../data/label-values.js';
 import { labelPrefix, labelsOf, scope as pageScope } from '../data/scope.js';
 import { pageURL } from '../data/urls.js';
@@ -58,7 +58,7 @@ async function createFlow(wanted, body) {
 function suggestedName(rule, flow) {
   const value = rule.value >= 1e9 ? `${rule.value / 1e9}G` : rule.value >= 1e6 ? `${rule.value / 1e6}M` : rule.value;
   if (!flow) return `${rule.metric}-${value}`;
-  const subject = [rule.metric, ...Object.values(labelsOf(rule.filter ?? {})).flat()].join('-');
+  const subject = [rule.metric, ...Object.values(labelsOf(filterParameters(rule.filter))).flat()].join('-');
   return `${subject.replace(/[^\w.-]+/g, '_').slice(0, 40)}-above-${value}${flow.value === 'bps' ? 'bps' : ''}`;
 }
 
@@ -128,7 +128,7 @@ async function fill(body, isNew) {
 /** The labels that are not also the names of metrics. */
 let labelNames = locationLabels;
 
-/** Accepts `site=` for `label.site=`, as the other forms do. @param {Record<string, string[]>} [filter] */
+/** Accepts `site=` for `label.site=`, as the other forms do. @param {import('../data/form-text.js').Filter} [filter] */
 const withLabelPrefixes = (filter) =>
   filter &&
   Object.fromEntries(

@@ -1,7 +1,14 @@
 // @ts-check
 // Lists and filters as users type them into one field.
 
-/** @typedef {Record<string, string[]>} Filter */
+/** In a definition, `{empty: true}` matches what has no value. @typedef {string | {empty: true}} Pattern */
+/** @typedef {Record<string, Pattern[]>} Filter */
+
+/** How a pattern is written in a field or a URL. @param {Pattern} pattern */
+const patternText = (pattern) => typeof pattern === 'object' ? '' : pattern;
+
+/** @param {string} text @returns {Pattern} */
+const parsePattern = (text) => text || { empty: true };
 
 /** @param {string} text separated by commas @returns {string[] | undefined} undefined if it is empty */
 export function parseList(text) {
@@ -32,13 +39,17 @@ export function parseFilter(text, prefix = '') {
   const pairs = parsePairs(text);
   if (pairs.length === 0) return undefined;
   const groups = Map.groupBy(pairs, ([name]) => name.startsWith(prefix) ? name : prefix + name);
-  return Object.fromEntries([...groups].map(([name, group]) => [name, group.map(([, value]) => value)]));
+  return Object.fromEntries([...groups].map(([name, group]) => [name, group.map(([, text]) => parsePattern(text))]));
 }
 
-/** @param {Record<string, string | string[]>} [filter] @param {string} [prefix] */
+/** The patterns of a definition as the parameters of a URL. @param {Filter} [filter] */
+export const filterParameters = (filter = {}) =>
+  Object.fromEntries(Object.entries(filter).map(([name, patterns]) => [name, patterns.map(patternText)]));
+
+/** @param {Record<string, Pattern | Pattern[]>} [filter] @param {string} [prefix] */
 export const filterText = (filter = {}, prefix = '') =>
   listText(
     Object.entries(filter).flatMap(([name, values]) =>
-      [values].flat().map((value) => `${name.slice(prefix.length)}=${value}`)
+      [values].flat().map((value) => `${name.slice(prefix.length)}=${patternText(value)}`)
     ),
   );

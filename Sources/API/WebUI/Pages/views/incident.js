@@ -11,6 +11,7 @@ import { currentProblems, keyOf } from '../data/fabric.js';
 import { explorerState } from '../data/explorer-state.js';
 import { allOf } from '../data/flow-language.js';
 import { flowsThrough, topFlows } from '../data/flows.js';
+import { filterParameters } from '../data/form-text.js';
 import { hostText } from '../data/hosts.js';
 import { isOfJob, loadServerTime, setBandScope } from '../data/incidents.js';
 import { withCurrentSummary } from '../data/ended-faults.js';
@@ -148,10 +149,10 @@ async function trafficOf({ kind, count, name, labels = {}, traffic }, signal) {
   // A fabric-wide flow has no location, and a group has several.
   const place = count === 1 && labels.agent !== '0.0.0.0' ? traffic : undefined;
   const threshold = (await get('threshold/json', {}, signal))[name ?? ''];
-  const listed = threshold?.filter?.agent;
+  const filter = filterParameters(threshold?.filter), listed = filter.agent;
   return {
     keys,
-    ...labelsOf(threshold?.filter ?? {}),
+    ...labelsOf(filter),
     agents: place?.agents ?? (listed?.every(isIP) ? listed.join(';') : undefined),
     filter: allOf(explorerState(definition, labels.flowKey).filter, place?.filter),
     dropped: definition.dropped || undefined,

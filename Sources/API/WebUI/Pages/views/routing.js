@@ -149,8 +149,9 @@ for (const kind of Object.keys(paths)) {
   const [form] = formById(kind);
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
+    // A blank destination must reach the server, which refuses it. Without one, a rule would match all destinations.
     const filled = [.../** @type {Iterable<HTMLInputElement>} */ (form.querySelectorAll('[name]'))].filter((field) =>
-      field.value.trim()
+      field.required || field.value.trim()
     );
     const { name, ttl, ...members } = Object.fromEntries(
       filled.map((field) => [field.name, field.type === 'number' ? Number(field.value) : field.value.trim()]),
