@@ -17,7 +17,8 @@ extension DefinitionKind {
 
     /// What a stored body has meant, in a form that the parser accepts. Never for a request or a user's file.
     func explicit(stored body: JSONValue) -> JSONValue {
-        SelectorMigration.explicit(migrated(body), section: self.member)
+        let current: JSONValue = SelectorMigration.explicit(migrated(body), section: self.member)
+        return self == .protection ? DefinitionMigration.explicitMode(stored: current) : current
     }
 
     /// The form of the REST API, for a body that any release may have stored or exported.

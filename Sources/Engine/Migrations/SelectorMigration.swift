@@ -92,8 +92,7 @@ package enum SelectorMigration {
 
     private static func network(_ item: Substring) -> String {
         let text: String = item.filter { !$0.isWhitespace && !"\"'".contains($0) }
-        guard AddressPrefix(exactly: text) == nil, let prefix = AddressPrefix(text) else { return String(item) }
-        return prefix.description
+        return AddressPrefix.network(ofMistyped: text)?.description ?? String(item)
     }
 }
 

@@ -34,8 +34,7 @@ package struct AddressPrefix: Hashable, Sendable, CustomStringConvertible, Lossl
 
     /// The error message for a prefix with host bits; nil for any other text.
     package static func hostBitsProblem(in text: String) -> String? {
-        guard let address = parts(of: text)?.address, let prefix = AddressPrefix(text), address != prefix.address
-        else { return nil }
+        guard let prefix = network(ofMistyped: text), let address = parts(of: text)?.address else { return nil }
         return "\"\(text)\" has host bits set; write \(address) for the address, or \(prefix) for the network"
     }
 
@@ -52,8 +51,7 @@ package struct AddressPrefix: Hashable, Sendable, CustomStringConvertible, Lossl
 
     /// The network of a text such as `10.1.1.5/24`; nil unless the text is a prefix with host bits.
     package static func network(ofMistyped text: String) -> AddressPrefix? {
-        guard let prefix = AddressPrefix(text), IPAddress(String(text.prefix { $0 != "/" })) != prefix.address else { return nil }
-        return prefix
+        AddressPrefix(exactly: text) == nil ? AddressPrefix(text) : nil
     }
 
     package var description: String {

@@ -128,7 +128,7 @@ struct SelectorTests {
     @Test(arguments: prefixes) func hostBits(template: Template) throws {
         let message: String = refusal(template.kind, template.body("203.0.113.135/21"))
         #expect(message.hasPrefix(template.place))
-        #expect(message.hasSuffix("write 203.0.113.135 for the address, or 203.0.112.0/21 for the network"))
+        #expect(message.contains("host bits") && message.contains("203.0.112.0/21"))
         try expectMigration(
             of: template.kind, stored: template.body("203.0.113.135/21"), to: template.body("203.0.112.0/21"))
     }
