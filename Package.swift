@@ -290,7 +290,7 @@ let package = Package(
                 "HistoryMessages", "HistoryStorage", "Labels", "Membership", "MetricCatalogue", "NetworkTopology", "Queries", "QueryScope",
                 "ShardEngine", "Supervision", "Transport", "Wire", "Workloads", nioCore, logging,
             ], common),
-        module("Services/EventLogs", ["Bytes", "FlowExport", "ShardEngine"], common + requests),
+        module("Services/EventLogs", ["Bytes", "FlowExport", "QueryScope", "ShardEngine"], common + requests),
         module(
             "Services/QueryDistribution",
             [
@@ -438,7 +438,7 @@ let package = Package(
         module(
             "API/HistoryAPI",
             [
-                "AgentCoverage", "AgentRecords", "APISupport", "Billing", "Bytes", "Capture", "Definitions", "FabricHealth", "Facts",
+                "AgentCoverage", "AgentRecords", "APISupport", "Billing", "Bytes", "Capture", "CZlib", "Definitions", "FabricHealth", "Facts",
                 "FlowLanguage", "History", "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel",
                 "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine", "Timestamps", "TrafficQueries",
                 "Transport", nioCore,

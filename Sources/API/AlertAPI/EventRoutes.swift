@@ -44,9 +44,14 @@ package struct EventRoutes: Sendable {
     private static let flowsPath = "/flows/json"
     static let paths: Set = [eventsPath, flowsPath]
 
+    private static let problems: [Int: String] = [
+        400: "a parameter is not a number", 410: "entries after the given ID were discarded; continue with -1",
+    ]
+
     private static let contract =
         """
-        Newest first. A client that passes the last ID it has seen receives every entry, however many arrive at once. IDs start at 0, \
+        Newest first. A client that passes the last ID it has seen receives every entry, or status 410 if some that it selects \
+        were discarded before it read them. The ID -1 never fails, and begins at the older retained entries. IDs start at 0, \
         increase by one and reset when the server restarts; an ID larger than the newest is treated as -1. In a cluster, IDs continue \
         after a leader failover, with a gap if the new leader missed entries, and are never reused. If there is nothing newer, the \
         request waits (long polling) and returns an empty array when `timeout` expires.
@@ -68,14 +73,12 @@ package struct EventRoutes: Sendable {
         Route(
             .get, Self.eventsPath, needs: .read, group: "Thresholds", summary: "List threshold events", details: Self.contract,
             queryParameters: parameters("thresholdID", "eventID", "maxEvents", of: "threshold") + [.label],
-            answer: .json(schema: APISchemas.eventArray), problems: [400: "a parameter is not a number"]
+            answer: .json(schema: APISchemas.eventArray), problems: Self.problems
         ) { request in
             let poll = try LongPoll(request, name: "thresholdID", id: "eventID", limit: "maxEvents")
             // Attacks are told under names that no threshold has.
             nameChecker.warnIfUnknown(poll.names.filter { !$0.hasPrefix("protection_") }.sorted(), of: .threshold, in: request)
-            let events = try await resolver.labels.scope(of: request).entries(for: poll, at: { ($0.agent, $0.source) }) {
-                await log.events(after: $0, thresholds: poll.names, limit: $1, timeout: $2)
-            }
+            let events = try await poll.entries(of: log.events, in: resolver.labels.scope(of: request))
             return .json(indent: indent) { json in
                 json.array { json in
                     for event in events { json.element { write(event, &$0) } }
@@ -170,13 +173,11 @@ package struct EventRoutes: Sendable {
             .get, Self.flowsPath, needs: .read, group: "Flows", summary: "List flow records",
             details: Self.contract + " Only definitions with `log` produce records; `value` is the total for the record.",
             queryParameters: parameters("name", "flowID", "maxFlows", of: "flow definition") + [.label],
-            answer: .json(schema: APISchemas.flowRecordArray), problems: [400: "a parameter is not a number"]
+            answer: .json(schema: APISchemas.flowRecordArray), problems: Self.problems
         ) { request in
             let poll = try LongPoll(request, name: "name", id: "flowID", limit: "maxFlows")
             nameChecker.warnIfUnknown(poll.names.sorted(), of: .flow, in: request)
-            let flows = try await resolver.labels.scope(of: request).entries(for: poll, at: { ($0.agent, $0.source) }) {
-                await log.flows(after: $0, names: poll.names, limit: $1, timeout: $2)
-            }
+            let flows = try await poll.entries(of: log.flows, in: resolver.labels.scope(of: request))
             return .json(indent: indent) { json in
                 json.array { json in
                     for flow in flows { json.element { write(flow, &$0) } }
@@ -198,33 +199,6 @@ package struct EventRoutes: Sendable {
             json.member("agent", flow.agent.description)
             json.member("dataSource", flow.source.description)
         }
-    }
-}
-
-extension LabelScope {
-    /// The entries of a log that are in the scope. Those of the entire fabric always are.
-    fileprivate func entries<Record>(
-        for poll: LongPoll, at origin: (Record) -> (IPAddress, SourceName),
-        read: (_ after: Int64?, _ limit: Int?, _ timeout: Duration) async -> [Numbered<Record>]
-    ) async -> [Numbered<Record>] {
-        if isEverything { return await read(poll.after, poll.limit, poll.timeout) }
-        let deadline = ContinuousClock.now + poll.timeout
-        var after = poll.after
-        repeat {
-            let all = await read(after, nil, max(.zero, deadline - .now))
-            let selected = all.filter { entry in
-                let (agent, name) = origin(entry.record)
-                if agent == Place.fabric.agent { return true }
-                guard case .numbered(let source) = name, source.isInterface else { return contains(agent, port: 0) }
-                return contains(agent, port: source.index)
-            }
-            guard selected.isEmpty, let newest = all.first else {
-                let limit = poll.limit ?? selected.count
-                return Array(poll.after == nil ? selected.prefix(limit) : selected.suffix(limit))
-            }
-            after = newest.id
-        } while ContinuousClock.now < deadline
-        return []
     }
 }
 

@@ -6,6 +6,8 @@ internal import HTTPRouter
 package struct LongPoll {
     /// Names of thresholds or flow definitions; empty for all.
     let names: Set<String>
+    /// The parameter that has the last ID.
+    let idName: String
     let after: Int64?
     let limit: Int?
     let timeout: Duration
@@ -28,6 +30,7 @@ package struct LongPoll {
             return number
         }
         names = Set(request.values(name).filter { !$0.isEmpty })
+        idName = id
         after = try number(id, "the last ID seen, or -1")
         self.limit = try number(limit, "an integer")
         let seconds: Double = try number("timeout", "seconds") ?? 0

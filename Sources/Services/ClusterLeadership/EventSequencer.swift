@@ -179,6 +179,7 @@ actor EventSequencer {
 
     private func attach(_ tail: EventTail) async {
         var isWhole = await tail.deliver(.clear)
+        if isWhole { isWhole = await tail.deliver(.discarded(events: events.events.discarded, flows: events.flows.discarded)) }
         for run in events.events.kept.runs(of: EventSequencer.recordsPerMessage) where isWhole {
             isWhole = await tail.deliver(.records(events: run[0].id, flows: 0, Outbox(events: run.map(\.record))))
         }
@@ -266,7 +267,7 @@ extension Array {
     /// Splits into runs of consecutive numbers, each with at most `limit` records.
     fileprivate func runs<Record>(of limit: Int) -> [[Numbered<Record>]] where Element == Numbered<Record> {
         reduce(into: []) { runs, next in
-            if let last = runs.last, last.count < limit, let before = last.last, before.id + 1 == next.id {
+            if runs.last?.count ?? limit < limit, runs.last?.last?.id == next.id - 1 {
                 runs[runs.count - 1].append(next)
             } else {
                 runs.append([next])

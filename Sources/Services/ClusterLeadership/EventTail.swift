@@ -22,6 +22,8 @@ enum EventTailMessage: WireCodable, Sendable {
     case whole(events: Int64, flows: Int64, generation: UInt64)
     /// The current time of the sources.
     case time(SourceTime)
+    /// What the leader has discarded before the records that follow `clear`.
+    case discarded(events: DiscardedRecords, flows: DiscardedRecords)
 
     func encode(into writer: inout WireWriter) {
         switch self {
@@ -39,6 +41,10 @@ enum EventTailMessage: WireCodable, Sendable {
         case .time(let time):
             writer.write(byte: 4)
             writer.write(time)
+        case .discarded(let events, let flows):
+            writer.write(byte: 5)
+            writer.write(events)
+            writer.write(flows)
         }
     }
 
@@ -53,6 +59,7 @@ enum EventTailMessage: WireCodable, Sendable {
         case 2: self = .records(events: try number(), flows: try number(), try reader.value())
         case 3: self = .whole(events: try number(), flows: try number(), generation: try reader.value())
         case 4: self = .time(try reader.value())
+        case 5: self = .discarded(events: try reader.value(), flows: try reader.value())
         default: throw reader.fault(.badValue)
         }
     }
@@ -195,6 +202,9 @@ final class EventFollower: Sendable {
             wholeGeneration = generation
             return losses
         case .time(let time): view.note(time)
+        case .discarded(let ofEvents, let ofFlows):
+            incoming?.events.discarded = ofEvents
+            incoming?.flows.discarded = ofFlows
         }
         return nil
     }

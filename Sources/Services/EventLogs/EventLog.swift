@@ -11,13 +11,15 @@ package struct EventLog: EventSink {
     /// Sends flow records to collectors; nil where another process does that.
     package let exports: FlowExports?
 
-    /// - Parameters:
-    ///   - eventsMax: number of events to keep.
-    ///   - flowsMax: number of flow records to keep.
-    package init(eventsMax: Int, flowsMax: Int, exports: FlowExports? = nil) {
+    package init(events: Retention, flows: Retention, exports: FlowExports? = nil) {
         self.exports = exports
-        events = RecordLog(capacity: eventsMax, subject: \.threshold)
-        flows = RecordLog(capacity: flowsMax, subject: \.name)
+        self.events = RecordLog(events)
+        self.flows = RecordLog(flows)
+    }
+
+    /// Retains these numbers of records, whatever their size.
+    package init(eventsMax: Int, flowsMax: Int) {
+        self.init(events: Retention(countMax: eventsMax), flows: Retention(countMax: flowsMax))
     }
 
     package func accept(_ outbox: Outbox, of shard: Int) {
@@ -67,7 +69,7 @@ package struct EventLog: EventSink {
     }
 
     /// An empty log of the same capacity, which collects the records of a leader.
-    package func makeEmpty() -> EventLog { EventLog(eventsMax: events.capacity, flowsMax: flows.capacity) }
+    package func makeEmpty() -> EventLog { EventLog(events: events.retention, flows: flows.retention) }
 
     /// Takes the records of a leader in place of its own.
     package func replace(with other: EventLog) {
@@ -118,7 +120,7 @@ extension RecordLog where Record: Hashable {
     /// Without the records that the other log would have evicted by now.
     fileprivate func countMissing(from other: RecordLog) -> UInt64 {
         let theirs = other.kept, known = Set(theirs.map(\.record))
-        let firstID = theirs.count < other.capacity ? 0 : theirs.first?.id ?? 0
+        let firstID = other.discarded.isEmpty ? 0 : theirs.first?.id ?? 0
         return UInt64(kept.count { $0.id >= firstID && !known.contains($0.record) })
     }
 }

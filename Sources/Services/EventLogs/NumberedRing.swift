@@ -13,30 +13,47 @@ package struct Numbered<Record: Sendable>: Sendable {
 
 extension Numbered: Equatable where Record: Equatable {}
 
-package struct NumberedRing<Record: Sendable>: Sendable {
-    /// A circular buffer. Numbers increase from the oldest record on, by one unless `nextID` was set meanwhile.
+package struct NumberedRing<Record: LoggedRecord>: Sendable {
+    /// Numbers increase from the oldest record on, by one unless `nextID` was set meanwhile.
     private var slots: [Numbered<Record>] = []
+    /// The slots before this one are discarded. They are removed in batches, because that moves all others.
     private var oldest = 0
-    private let capacity: Int
+    private var byteCount = 0
+    private let retention: Retention
+    package var discarded = DiscardedRecords()
     /// Number of the next record; they start at 0.
     package var nextID: Int64 = 0
 
-    /// - Parameter capacity: number of records to keep, at least one.
-    package init(capacity: Int) { self.capacity = max(1, capacity) }
+    /// The newest record is retained in any case.
+    package init(_ retention: Retention) { self.retention = retention }
+
+    private var count: Int { slots.count - oldest }
 
     package mutating func append(_ record: Record) {
-        let numbered = Numbered(id: nextID, record: record)
-        if slots.count < capacity {
-            slots.append(numbered)
-        } else {
-            slots[oldest] = numbered
-            oldest = (oldest + 1) % capacity
-        }
+        slots.append(Numbered(id: nextID, record: record))
         nextID += 1
+        byteCount += Self.size(of: record)
+        while count > 1, count > retention.countMax || byteCount > retention.bytesMax {
+            discarded.add(slots[oldest])
+            byteCount -= Self.size(of: slots[oldest].record)
+            oldest += 1
+        }
+        guard oldest > count / 16 else { return }
+        slots.removeFirst(oldest)
+        oldest = 0
     }
 
+    private static func size(of record: Record) -> Int { MemoryLayout<Numbered<Record>>.stride + record.heapBytes }
+
     /// All records, oldest first.
-    package var kept: [Numbered<Record>] { Array(slots[oldest...] + slots[..<oldest]) }
+    package var kept: [Numbered<Record>] { slots[oldest...].map(\.self) }
+
+    /// The ID after which a new client begins in a full ring. The oldest records are about to be discarded, so its first
+    /// `limit` records must take it to the newer half, or its second request would already find a gap.
+    package func safeStart(limit: Int?) -> Int64 {
+        let skipped: Int = count / 2 - (limit ?? count)
+        return skipped > 0 ? slots[oldest + skipped - 1].id : -1
+    }
 
     /// Records that are kept, newest first.
     /// - Parameters:
@@ -48,23 +65,26 @@ package struct NumberedRing<Record: Sendable>: Sendable {
         let limit = limit ?? .max
         var found: [Numbered<Record>] = []
         guard let id else {
-            for index in slots.indices.reversed() where isWanted(self[index].record) {
+            for index in (oldest..<slots.count).reversed() where isWanted(slots[index].record) {
                 guard found.count < limit else { break }
-                found.append(self[index])
+                found.append(slots[index])
             }
             return found
         }
-        let after = id >= nextID ? -1 : id
-        // Search from the newest record: a client that continues has seen nearly all.
-        var index = slots.count
-        while index > 0, self[index - 1].id > after { index -= 1 }
+        var index = firstIndex(after: id >= nextID ? -1 : id)
         while index < slots.count, found.count < limit {
-            if isWanted(self[index].record) { found.append(self[index]) }
+            if isWanted(slots[index].record) { found.append(slots[index]) }
             index += 1
         }
         return found.reversed()
     }
 
-    /// Access by age; 0 is the oldest record.
-    private subscript(index: Int) -> Numbered<Record> { slots[(oldest + index) % slots.count] }
+    private func firstIndex(after id: Int64) -> Int {
+        var (low, high) = (oldest, slots.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if slots[middle].id > id { high = middle } else { low = middle + 1 }
+        }
+        return low
+    }
 }

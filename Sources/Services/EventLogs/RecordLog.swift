@@ -9,7 +9,7 @@ internal import Synchronization
 /// Number of questions answered while the lock is held once.
 private let answersAtOnce = 32
 
-package final class RecordLog<Record: Sendable>: Sendable {
+package final class RecordLog<Record: LoggedRecord>: Sendable {
     package typealias Answer = [Numbered<Record>]
     package typealias Sleep = @Sendable (Duration) async throws -> Void
 
@@ -24,9 +24,8 @@ package final class RecordLog<Record: Sendable>: Sendable {
         }
     }
 
-    let capacity: Int
+    let retention: Retention
     private let state: Mutex<State>
-    private let subject: @Sendable (Record) -> String
     private let sleep: Sleep
 
     private struct State {
@@ -59,21 +58,15 @@ package final class RecordLog<Record: Sendable>: Sendable {
             self.subjects = subjects
         }
 
-        fileprivate func answer(_ ring: NumberedRing<Record>, _ subject: (Record) -> String) -> Answer {
-            ring.records(after: after, limit: limit) { subjects.isEmpty || subjects.contains(subject($0)) }
+        fileprivate func answer(_ ring: NumberedRing<Record>) -> Answer {
+            ring.records(after: after, limit: limit) { subjects.isEmpty || subjects.contains($0.subject) }
         }
     }
 
-    /// - Parameters:
-    ///   - capacity: number of records to keep.
-    ///   - subject: returns the subject of a record, by which clients ask for it.
-    ///   - sleep: returns after the given time, or throws when the task is cancelled.
-    package init(
-        capacity: Int, subject: @escaping @Sendable (Record) -> String, sleep: @escaping Sleep = { try await Task.sleep(for: $0) }
-    ) {
-        state = Mutex(State(ring: NumberedRing(capacity: capacity)))
-        self.capacity = capacity
-        self.subject = subject
+    /// - Parameter sleep: returns after the given time, or throws when the task is cancelled.
+    package init(_ retention: Retention, sleep: @escaping Sleep = { try await Task.sleep(for: $0) }) {
+        state = Mutex(State(ring: NumberedRing(retention)))
+        self.retention = retention
         self.sleep = sleep
     }
 
@@ -86,6 +79,14 @@ package final class RecordLog<Record: Sendable>: Sendable {
 
     /// All records, oldest first.
     package var kept: [Numbered<Record>] { state.withLock { $0.ring.kept } }
+
+    package var discarded: DiscardedRecords {
+        get { state.withLock { $0.ring.discarded } }
+        set { state.withLock { $0.ring.discarded = newValue } }
+    }
+
+    /// See ``NumberedRing/safeStart(limit:)``.
+    package func safeStart(limit: Int?) -> Int64 { state.withLock { $0.ring.safeStart(limit: limit) } }
 
     // MARK: Adding
 
@@ -108,7 +109,7 @@ package final class RecordLog<Record: Sendable>: Sendable {
             state.counters.lost &+= lost
             for record in records {
                 state.ring.append(record)
-                state.waiting.call(subject(record))
+                state.waiting.call(record.subject)
             }
             guard state.waiting.hasCalled, !state.isAnswering else { return false }
             state.isAnswering = true
@@ -130,7 +131,7 @@ package final class RecordLog<Record: Sendable>: Sendable {
         state.isAnswering = !called.isEmpty
         guard state.isAnswering else { return nil }
         return called.compactMap { id, waiting in
-            let answer = waiting.question.answer(state.ring, subject)
+            let answer = waiting.question.answer(state.ring)
             guard !answer.isEmpty else { return nil }
             state.waiting.remove(id)
             return (waiting.continuation, answer)
@@ -157,7 +158,7 @@ package final class RecordLog<Record: Sendable>: Sendable {
     /// The records that match, newest first. If there are none, waits for the next ones. Empty after the timeout, or when the
     /// task is cancelled.
     package func records(_ question: Question, timeout: Duration) async -> Answer {
-        guard timeout > .zero else { return state.withLock { question.answer($0.ring, subject) } }
+        guard timeout > .zero else { return state.withLock { question.answer($0.ring) } }
         let id = state.withLock { state in
             state.nextWaiting += 1
             state.arriving.insert(state.nextWaiting)
@@ -182,7 +183,7 @@ package final class RecordLog<Record: Sendable>: Sendable {
         await withCheckedContinuation { continuation in
             let answer = state.withLock { state -> Answer? in
                 let isArriving = state.arriving.remove(id) != nil
-                let answer = question.answer(state.ring, subject)
+                let answer = question.answer(state.ring)
                 guard answer.isEmpty, isArriving, !state.isClosed else { return answer }
                 state.waiting.add(Waiting(question: question, continuation: continuation), id, about: question.subjects)
                 return nil

@@ -35,13 +35,12 @@ package actor EventPins {
     private func poll() async {
         polledID.withLock { [next = events.events.nextID] in $0 = next }
         guard events.events.nextID != lastID + 1 else { return }
-        // The log starts again from lower IDs when a coordinator follows another leader.
-        let all = events.events.kept
-        let after = all.contains { $0.id >= lastID } ? lastID : -1
-        lastID = all.map(\.id).max() ?? events.events.nextID - 1
+        // The log starts again from lower IDs when a coordinator follows another leader. It then returns all events.
+        let nextID = events.events.nextID
+        let new = await events.events(after: lastID, thresholds: [], limit: nil, timeout: .zero)
+        lastID = new.first?.id ?? nextID - 1
         var pins: [IPAddress: Intervals] = [:]
-        for event in all
-        where event.id > after && event.record.agent != Place.fabric.agent {
+        for event in new where event.record.agent != Place.fabric.agent {
             pins[event.record.agent, default: Intervals()].formUnion(EventPins.times(around: event.record.time))
         }
         if !pins.isEmpty { await history.pin(pins) }

@@ -18,6 +18,7 @@ package enum ErrorCode: String, ResponseCode {
     case historyDisabled = "history_disabled"
     case methodNotAllowed = "method_not_allowed"
     case conflict
+    case recordsDiscarded = "records_discarded"
     case tooLarge = "too_large"
     case limitReached = "limit_reached"
     case busy

@@ -224,12 +224,18 @@ package final class SettingKeys: Sendable {
         "metrics.timeout.max", .seconds(1...86_400), default: 600, for: [.serve, .coordinator],
         help: "Maximum time for which a metric is retained after its last update; at 600 seconds or more, metrics of agents that "
             + "report less often are retained for two reporting intervals")
-    package let eventsMax = SettingKey<Int>(
-        "events.max", .integer(1...1_000_000), default: 1000, for: [.serve, .coordinator],
-        help: "Number of events retained for queries")
-    package let flowsMax = SettingKey<Int>(
-        "flows.max", .integer(1...1_000_000), default: 1000, for: [.serve, .coordinator],
-        help: "Number of flow records retained for queries")
+    package let eventsMemory = SettingKey<Int?>(
+        "events.memory", .optional(.bytes(64 << 10...1 << 30)), default: nil, for: [.serve, .coordinator],
+        help: "Memory for the events that clients poll. Defaults to 8M, about 40,000 events, unless events.max is set")
+    package let eventsMax = SettingKey<Int?>(
+        "events.max", .optional(.integer(1...1_000_000)), default: nil, for: [.serve, .coordinator],
+        help: "Maximum number of retained events; by default events.memory limits them")
+    package let flowsMemory = SettingKey<Int?>(
+        "flows.memory", .optional(.bytes(64 << 10...1 << 30)), default: nil, for: [.serve, .coordinator],
+        help: "Memory for the flow records that clients poll. Defaults to 32M, about 150,000 records, unless flows.max is set")
+    package let flowsMax = SettingKey<Int?>(
+        "flows.max", .optional(.integer(1...1_000_000)), default: nil, for: [.serve, .coordinator],
+        help: "Maximum number of retained flow records; by default flows.memory limits them")
     package let definitionsMax = SettingKey<Int>(
         "definitions.max", .integer(1...100_000), default: 5000, for: [.serve, .coordinator],
         help:

@@ -47,7 +47,8 @@ extension SettingsTable {
                 keys.notifyKey),
             SettingGroup(
                 "Metrics and flows", keys.define, keys.dataDir, keys.executors, keys.shards, keys.metricsTimeoutMin,
-                keys.metricsTimeoutMax, keys.eventsMax, keys.flowsMax, keys.definitionsMax, keys.agentsMax,
+                keys.metricsTimeoutMax, keys.eventsMemory, keys.eventsMax, keys.flowsMemory, keys.flowsMax,
+                keys.definitionsMax, keys.agentsMax,
                 keys.memoryMax,
                 keys.geoCountry, keys.geoAsn, keys.ouiNames, keys.dnsServers,
                 families: [keys.metricsAlias]),

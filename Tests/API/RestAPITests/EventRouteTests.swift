@@ -95,6 +95,44 @@ import Testing
         }
     }
 
+    /// The logs retain 1,000 entries.
+    @Test(arguments: [("/flows/json", "flowID", "name", "maxFlows"), ("/events/json", "eventID", "thresholdID", "maxEvents")])
+    func aGapIsAnErrorFromWhichAClientRecovers(path: String, id: String, name: String, limit: String) async throws {
+        try await withAPI { api in
+            func add(_ count: Int, _ subject: String) {
+                api.events.events.append(Array(repeating: event(subject), count: count))
+                api.events.flows.append(Array(repeating: flow(subject), count: count))
+            }
+            func ids(_ query: String) async throws -> [Int] {
+                try await api.ask(.call, "\(path)?\(query)").objects.compactMap { $0[id] as? Int }
+            }
+            add(1, "quiet")
+            add(2_999, "busy")
+            add(1, "quiet")
+            let refused = try await api.ask(.call, "\(path)?\(id)=1999&timeout=3600")
+            #expect(refused.status == 410 && refused.headers["weir-error"]?.contains("records_discarded") == true)
+            #expect(try await ids("\(id)=2000").count == 1_000)
+            #expect(try await ids("\(id)=0&\(name)=quiet") == [3_000], "no wanted entry was discarded")
+            #expect(try await ids("\(id)=-1").count == 1_000)
+
+            // The oldest entries are discarded while the restarted client reads its first ones.
+            let last = try #require(try await ids("\(id)=-1&\(limit)=10").first)
+            add(400, "busy")
+            #expect(try await ids("\(id)=\(last)&\(limit)=1") == [last + 1])
+        }
+    }
+
+    @Test func aBurstCanOverrunAWaitingClient() async throws {
+        try await withAPI { api in
+            api.events.flows.append([flow("a")])
+            async let answer = api.ask(.call, "/flows/json?flowID=0&timeout=3600")
+            try await waitForReader(of: api.events.flows)
+            api.events.flows.append(Array(repeating: flow("a"), count: 3_000))
+            let status = try await answer.status
+            #expect(status == 410)
+        }
+    }
+
     @Test(arguments: Way.available) func whatIsExceededNow(way: Way) async throws {
         let thresholds = [
             ActiveThreshold(name: "fast", metric: "ifspeed", level: 5e9), ActiveThreshold(name: "some", metric: "ifspeed", level: 1),

@@ -63,6 +63,18 @@ import Wire
         return EventFollower(log, ClusterView(clock: StateClock(.machine), peers: peers), logger: logger)
     }
 
+    @Test func aNewFollowerReportsTheGapsOfItsLeader() throws {
+        let leader = EventLog(eventsMax: 2, flowsMax: 2), log = EventLog(eventsMax: 2, flowsMax: 2), follower = Self.follower(log)
+        leader.append(Outbox(events: (0..<5).map(Self.event)))
+        let discarded = EventTailMessage.discarded(events: leader.events.discarded, flows: leader.flows.discarded)
+        follower.take(.clear)
+        follower.take(try EventTailMessage(wireBytes: discarded.wireBytes))
+        follower.take(.records(events: 3, flows: 0, Outbox(events: (3..<5).map(Self.event))))
+        follower.take(.whole(events: 5, flows: 0, generation: 1))
+        #expect([1, 2].map { log.events.discarded.includesAny(after: $0, about: ["t"]) { _ in true } } == [true, false])
+        #expect(log.flows.discarded.isEmpty)
+    }
+
     /// The former leader has the events 0 to 4. The new one has replicated 0 and 1, and numbered `later` more.
     @Test(arguments: [(0, 3), (2, 3), (10, 0)] as [(Int, UInt64)]) func aFormerLeaderCountsWhatOnlyItHad(later: Int, lost: UInt64) {
         let log = EventLog(eventsMax: 10, flowsMax: 10), follower = Self.follower(log)

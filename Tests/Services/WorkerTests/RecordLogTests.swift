@@ -1,7 +1,10 @@
 // Numbering and waiting. The test controls the clock of the timeouts.
 
+import AgentRecords
+import Bytes
 import EventLogs
 import FairWaiting
+import QueryScope
 import ShardEngine
 import Synchronization
 import Testing
@@ -51,17 +54,34 @@ private final class Sleepers: Sendable {
     }
 }
 
+/// A record that counts how often its subject is read.
+private struct Entry: LoggedRecord, ExpressibleByIntegerLiteral {
+    let number: Int
+    var looks: Looks?
+    var origin: Place = .fabric
+    var heapBytes: Int = 0
+
+    var subject: String {
+        looks?.add()
+        return number > 10 ? "large" : "small"
+    }
+}
+
+extension Entry {
+    init(integerLiteral number: Int) { self.init(number: number) }
+}
+
 @Suite struct Rings {
-    private func ring(_ count: Int, capacity: Int = 5) -> NumberedRing<Int> {
-        var ring = NumberedRing<Int>(capacity: capacity)
-        for number in 0..<count { ring.append(number * 10) }
+    private func ring(_ count: Int, capacity: Int = 5) -> NumberedRing<Entry> {
+        var ring = NumberedRing<Entry>(Retention(countMax: capacity))
+        for number in 0..<count { ring.append(Entry(number: number * 10)) }
         return ring
     }
 
-    private func ids(_ ring: NumberedRing<Int>, after: Int64?, limit: Int? = nil, where isWanted: (Int) -> Bool = { _ in true }) -> [Int64]
+    private func ids(_ ring: NumberedRing<Entry>, after: Int64?, limit: Int? = nil, where isWanted: (Int) -> Bool = { _ in true }) -> [Int64]
     {
-        let found = ring.records(after: after, limit: limit, where: isWanted)
-        #expect(found.allSatisfy { $0.record == Int($0.id) * 10 })
+        let found = ring.records(after: after, limit: limit) { isWanted($0.number) }
+        #expect(found.allSatisfy { $0.record.number == Int($0.id) * 10 })
         return found.map(\.id)
     }
 
@@ -93,11 +113,41 @@ private final class Sleepers: Sendable {
         #expect(ids(ring(3, capacity: 0), after: nil) == [2])
     }
 
+    @Test func largeRecordsTakeTheMemoryOfManySmallOnes() {
+        var ring = NumberedRing<Entry>(Retention(bytesMax: 1 << 20))
+        for number in 0..<3_000 { ring.append(Entry(number: number)) }
+        #expect(ring.kept.count == 3_000 && ring.discarded.isEmpty)
+        for number in 0..<100 { ring.append(Entry(number: number, heapBytes: 100_000)) }
+        #expect(ring.kept.map(\.id) == Array(3_090..<3_100))
+    }
+
+    @Test func onlyWantedRecordsMakeAGap() {
+        let port = Place(agent: IPAddress(v4: 1), source: .wholeAgent)
+        var ring = NumberedRing<Entry>(Retention(countMax: 2))
+        for entry in [1, Entry(number: 2, origin: port), 20, 30, 40, 50] { ring.append(entry) }
+        func hasGap(_ id: Int64, _ subjects: Set<String> = [], at origin: Place? = nil) -> Bool {
+            ring.discarded.includesAny(after: id, about: subjects) { origin == nil || $0 == origin }
+        }
+        #expect(hasGap(2) && !hasGap(3))
+        #expect(hasGap(0, ["small"]) && !hasGap(1, ["small"]) && !hasGap(0, ["other"]))
+        #expect(hasGap(0, at: port) && !hasGap(1, at: port))
+    }
+
+    @Test func forgottenOriginsMayHaveBeenWanted() {
+        var ring = NumberedRing<Entry>(Retention(countMax: 1))
+        for number in 0..<UInt32(40_000) {
+            ring.append(Entry(number: 0, origin: Place(agent: IPAddress(v4: number), source: .wholeAgent)))
+        }
+        #expect(ring.discarded.byOrigin.byKey.count < 10_000)
+        #expect(ring.discarded.includesAny(after: 5, about: []) { $0.agent == IPAddress(v4: 6) })
+        #expect(!ring.discarded.includesAny(after: 39_000, about: []) { $0.agent == IPAddress(v4: 6) })
+    }
+
     /// A new leader that does not know which numbers its predecessor has assigned continues far above them.
     @Test func numbersMayJump() {
         var ring = ring(12)
         ring.nextID = 1_000
-        for number in 1_000..<1_002 { ring.append(number * 10) }
+        for number in 1_000..<1_002 { ring.append(Entry(number: number * 10)) }
         #expect(ids(ring, after: nil) == [1_001, 1_000, 11, 10, 9])
         #expect(ids(ring, after: 11) == [1_001, 1_000])
         #expect(ids(ring, after: 500) == [1_001, 1_000])
@@ -121,17 +171,12 @@ private final class Looks: Sendable {
 
 @Suite struct Waiting {
     private let sleepers = Sleepers()
-    private let log: RecordLog<Int>
+    private let log: RecordLog<Entry>
 
     private let looks = Looks()
 
     init() {
-        log = RecordLog(
-            capacity: 5,
-            subject: { [looks] in
-                looks.add()
-                return $0 > 10 ? "large" : "small"
-            }, sleep: sleepers.sleep)
+        log = RecordLog(Retention(countMax: 5), sleep: sleepers.sleep)
     }
 
     private func ask(_ after: Int64?, limit: Int? = nil, about subjects: Set<String> = []) -> Task<[Int64], Never> {
@@ -176,9 +221,8 @@ private final class Looks: Sendable {
     @Test func thoseWhoWaitForSomethingElseCostNothing() async throws {
         let others = (0..<500).map { _ in ask(-1, about: ["large"]) }
         try await waiting(500)
-        let before = looks.count
-        for _ in 0..<100 { log.append([1]) }
-        #expect(looks.count - before == 100, "each record is looked at once")
+        for _ in 0..<100 { log.append([Entry(number: 1, looks: looks)]) }
+        #expect(looks.count == 100 + 95, "each record is looked at when it arrives, and when it is discarded")
         log.append([11])
         for other in others { #expect(await other.value == [100]) }
     }
@@ -231,7 +275,7 @@ private final class Looks: Sendable {
 
     /// Many requests and one writer: no request misses a record, and none waits forever.
     @Test func nobodyMissesARecord() async {
-        let log = RecordLog<Int>(capacity: 10_000, subject: { "\($0 % 2)" })
+        let log = RecordLog<Entry>(Retention(countMax: 10_000))
         await withTaskGroup(of: [Int64].self) { group in
             for _ in 0..<8 {
                 group.addTask {
@@ -245,7 +289,7 @@ private final class Looks: Sendable {
                 }
             }
             for number in 0..<1_000 {
-                log.append([number])
+                log.append([Entry(number: number)])
                 if number % 7 == 0 { await Task.yield() }
             }
             for await seen in group { #expect(seen == Array(0..<1_000)) }

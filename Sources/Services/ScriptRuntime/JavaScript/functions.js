@@ -84,7 +84,7 @@
       !replayed.has(name)
     );
     if (!weir.hasHandler('events', handler) || replayed.has(ALL) || !wanted.length) return;
-    const answers = ['/triggered/ALL/json', '/events/json'].map((target) => call('GET', target));
+    const answers = ['/triggered/ALL/json', '/events/json?maxEvents=10000'].map((target) => call('GET', target));
     if (answers.some((answer) => answer.status !== 200)) {
       weir.later(1, () => replayTriggered(handler, names, lastID));
       return;

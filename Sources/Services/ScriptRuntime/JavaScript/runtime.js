@@ -141,10 +141,12 @@
       }
       if (received || lost) native('count', kind, String(received), String(lost));
       if (answer.status === 200) poll();
-      else weir.later(1, poll);
+      // Records were discarded. The next ID shows how many.
+      else if (answer.status === 410) poll(-1);
+      else weir.later(1, () => poll());
     };
-    const poll = () => {
-      if (handlers[kind] === handler) weir.send('GET', `${path}?${id}=${last}&${max}=1000&timeout=60`, '', take);
+    const poll = (after = last) => {
+      if (handlers[kind] === handler) weir.send('GET', `${path}?${id}=${after}&${max}=1000&timeout=60`, '', take);
     };
     poll();
     return last;

@@ -54,7 +54,7 @@ struct CoordinatorCommand {
         // Without the reserve, no operator could sign in to mitigate an attack.
         let access = try accessPolicy(settings, store: store.usingReserve, logger: logger)
         let exports = flowExports(logger)
-        let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
+        let events = EventLog(events: settings.eventRetention, flows: settings.flowRetention, exports: exports)
         let view = ClusterView(clock: StateClock(.machine), peers: peers)
         view.election.use(try storeAddress(settings))
         let late = LateNode()

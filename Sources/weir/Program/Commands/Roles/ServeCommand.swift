@@ -45,7 +45,7 @@ struct ServeCommand {
         let ends = EndOfService()
         let clock = StateClock(settings.replay != nil && settings.replayPace == .fast ? .capture : .machine)
         let exports = flowExports(logger)
-        let events = EventLog(eventsMax: settings.eventsMax, flowsMax: settings.flowsMax, exports: exports)
+        let events = EventLog(events: settings.eventRetention, flows: settings.flowRetention, exports: exports)
         let order = settings.replay == nil ? nil : ReplayOrder(events)
         let outbound: OutboundGate = try await serverOutboundGate(settings)
         let history = try historyService(settings, clock: clock, outbound: outbound, logger: logger)
