@@ -150,6 +150,7 @@ extension Symptom {
                 "labels": .object(JSONObject(condition.labels)), "location": condition.location.json,
                 "peer": condition.peer?.json,
                 "value": .finite(condition.value), "magnitude": .finite(condition.magnitude),
+                "level": .finite(condition.level),
                 "start": condition.since.map(JSONValue.milliseconds),
                 "subjects": .array(condition.subjects.map { .string($0.text) }),
                 "flooded": condition.floodedAgents.isEmpty
@@ -184,6 +185,7 @@ extension Symptom {
         condition.peer = stored.location("peer")
         condition.value = stored.number("value")
         condition.magnitude = stored.number("magnitude")
+        condition.level = stored.number("level")
         condition.since = stored.time("start")
         for case .string(let subject) in stored.elements("subjects") {
             condition.subjects.append(AlertSubject(stored: subject))

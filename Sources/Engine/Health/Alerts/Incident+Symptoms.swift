@@ -62,7 +62,7 @@ extension AlertCondition {
     mutating func showPeak() {
         notePeak()
         guard let worst = peak.take() else { return }
-        level = nil
+        level = worst.level
         summary = worst.summary
         severity = worst.severity
     }

@@ -178,7 +178,7 @@ package struct Incident: Equatable, Sendable {
         let causes = listed.filter { !$0.condition.isSecondary }
         guard let worst = Incident.mostSevere(of: causes) else { return symptoms[0] }
         let occurrences = causes.filter { $0.key == worst.key && $0.condition.severity == worst.condition.severity }
-        func size(_ one: Symptom) -> Double { one.condition.magnitude ?? 0 }
+        func size(_ one: Symptom) -> Double { one.condition.magnitude ?? one.condition.level ?? 0 }
         return occurrences.max { size($0) < size($1) } ?? worst
     }
 

@@ -160,11 +160,13 @@ extension FabricProblem {
     /// Whether packet samples show these drops. Notifications give only a lower bound.
     fileprivate var isSampled: Bool { kind == .drops && evidence.contains { $0.name == "sampled" && $0.value > 0 } }
 
-    /// One finding for the repeats of a fault. It has the summary and the flows of the worst one.
+    /// One finding for the repeats of a fault. It has the flows of the worst one, and the highest rate of any.
     /// - Parameter repeats: the worst first; at least one.
     fileprivate init(merging repeats: [FabricProblem]) {
         self = repeats[0]
         guard repeats.count > 1 else { return }
+        let highest: FabricProblem = repeats.reduce(self) { $1.level ?? 0 > $0.level ?? 0 ? $1 : $0 }
+        if kind == .errors || kind == .discards { adoptRate(of: highest) }
         occurrences = repeats.ordered { $0.start < $1.start }
         start = occurrences[0].start
         end = repeats.map(\.period.upperBound).max()
@@ -174,5 +176,15 @@ extension FabricProblem {
         portDiscards = repeats.flatMap(\.portDiscards)
         let total: Double = seconds
         harm = repeats.reduce(Harm()) { $0 + $1.harm.scaled(by: $1.seconds / total) }
+    }
+
+    /// A summary says "up to", so it must not state a lower rate than that of a shorter repeat.
+    private mutating func adoptRate(of other: FabricProblem) {
+        let worst: FabricProblem = self
+        self = other
+        isSymptom = worst.isSymptom
+        guard reason == nil, let known = worst.reason else { return }
+        reason = known
+        summary += ": \(Drop.cause(known))"
     }
 }
