@@ -36,10 +36,11 @@ package struct HistoryFlowRoutes: Sendable {
         self.indent = indent
     }
 
+
     private static let overlap = Route.Parameter(
         "overlap", "With `dedup`, false counts a packet only in the row of the value that it has first (default true).",
         example: "true")
-    private static let parameters: [Route.Parameter] = HistoryFlowResolver.parameters + [overlap, .layout]
+    private static let parameters: [Route.Parameter] = HistoryFlowResolver.parameters + [overlap, .layout, .bom]
 
     package var routes: [Route] {
         let json = Route(
@@ -59,7 +60,8 @@ package struct HistoryFlowRoutes: Sendable {
                 `rowsOverlap` is then true, and `whole`, in the form of `other`, has each packet once. \
                 `basedOn` lists `samples` and `summaries` as far as they were read, and `resolution` is the longest \
                 period of those summaries. If nothing is found in incomplete data, the `total` of `other` is null, \
-                and `upperBound` limits it. With the header `Cache-Control: max-age=60`, a large sum that is repeated \
+                and `upperBound` limits it. The same holds for a flow whose samples are too sparse for a percentile. \
+                With the header `Cache-Control: max-age=60`, a large sum that is repeated \
                 with the same steps scans only the newest ones; its ranking and older points may be a minute old.
                 """,
             pathParameters: [.agents], queryParameters: Self.parameters, takesFilters: true,
@@ -73,19 +75,21 @@ package struct HistoryFlowRoutes: Sendable {
                 json.object { $0.members(of: found.result, whole: found.whole, query) }
             }.stating(found.result.uncertainty)
         }
-        let csv = Route(
-            .get, "/history/flows/{agents}/csv", needs: .read, group: HistoryParameters.group,
-            summary: "Get the top flows of a past interval as CSV",
-            details: "One row per flow. With `step`, a column for each point follows.",
-            pathParameters: [.agents],
-            queryParameters: Self.parameters, takesFilters: true,
-            answer: .text(example: "key,total,rate,samples,error,agent,dataSource"),
-            problems: Route.historyProblems
-        ) { try await flowTable($0, as: .csv) }
-        return [json, csv]
+        let files: [Route] = TableType.files.map { type in
+            Route(
+                .get, "/history/flows/{agents}/\(type.rawValue)", needs: .read, group: HistoryParameters.group,
+                summary: "Get the top flows of a past interval as \(type.title)",
+                details: "One row per flow. With `step`, a column for each point follows.",
+                pathParameters: [.agents],
+                queryParameters: Self.parameters, takesFilters: true,
+                answer: type.answer(header: "key,total,rate,samples,error,agent,dataSource"),
+                problems: Route.historyProblems
+            ) { try await flowTable($0, as: type) }
+        }
+        return [json] + files
     }
 
-    private func flowTable(_ request: RouteRequest, as format: TableFormat) async throws
+    private func flowTable(_ request: RouteRequest, as format: TableType) async throws
         -> HTTPResponse
     {
         let wantsRows = try request.wantsRows
@@ -100,8 +104,9 @@ package struct HistoryFlowRoutes: Sendable {
         if result.sources.hasSummaries {
             request.warn(about: [.summaries(period: result.sources.periodText)])
         }
-        let table = wantsRows ? await FlowRows(result, query, names: names).table(as: format) : table(result, query)
-        return try table.response().stating(result.uncertainty)
+        let rows: FlowRows? = wantsRows ? await FlowRows(result, query, names: names) : nil
+        let table: TableWriter = rows?.table(as: format) ?? table(result, query, as: format)
+        return try table.response(to: request, name: "flows").stating(result.uncertainty)
     }
 
     private func flows(_ request: RouteRequest, hasPoints: Bool) async throws -> (
@@ -118,9 +123,12 @@ package struct HistoryFlowRoutes: Sendable {
             query.refreshableWithDefinitions = traffic.definitions().version
         }
         let mayOverlap: Bool = try request.text(Self.overlap.name) == nil || request.isSet(Self.overlap.name)
-        var found = try await readingHistory {
-            try await traffic.reader(for: request).flowsSeparatingHosts(query, separatesRows: mayOverlap)
+        func run(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
+            try await readingHistory {
+                try await traffic.reader(for: request).flowsSeparatingHosts(query, separatesRows: mayOverlap)
+            }
         }
+        var found: TrafficResult = try await run(query)
         request.warn(about: found.caveats)
         request.warn(about: statistic?.apply(to: &found.result) ?? [])
         if statistic != nil, try request.wantsRows { found.result.replaceStepsByTotals() }
@@ -138,22 +146,22 @@ package struct HistoryFlowRoutes: Sendable {
         }
     }
 
-    private func table(_ result: HistoryFlows, _ query: HistoryFlowsQuery) -> TableWriter {
+    private func table(_ result: HistoryFlows, _ query: HistoryFlowsQuery, as format: TableType) -> TableWriter {
         var columns = ["key", "total", "rate", "samples", "error", "agent", "dataSource"]
         if let step = result.step {
             for time in stride(from: query.interval.lowerBound, to: query.interval.upperBound, by: Int(step)) {
                 columns.append(Timestamp.text(time))
             }
         }
-        var csv = TableWriter(.csv, columns: columns)
+        var table = TableWriter(format, columns: columns)
         for flow in result.flows {
-            csv.cell(flow.key)
-            for number in [flow.total, flow.rate, Double(flow.samples), flow.error] { csv.cell(number) }
-            csv.cell(flow.place?.agent.description)
-            csv.cell(flow.place?.source.description)
-            for point in flow.points { csv.cell(point) }
+            table.cell(flow.key)
+            for number in [flow.total, flow.rate, Double(flow.samples), flow.error] { table.cell(number) }
+            table.cell(flow.place?.agent.description)
+            table.cell(flow.place?.source.description)
+            for point in flow.points { table.cell(point) }
         }
-        return csv
+        return table
     }
 }
 

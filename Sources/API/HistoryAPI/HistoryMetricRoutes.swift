@@ -46,7 +46,7 @@ package struct HistoryMetricRoutes: Sendable {
                     "sort", "Ports with the largest `mean` (default), largest `max` or smallest `min` first.",
                     example: "max"),
             ] + PortParameters.all + HistoryParameters.interval + [
-                HistoryParameters.step, HistoryParameters.exact, .layout,
+                HistoryParameters.step, HistoryParameters.exact, .layout, .bom,
             ]
         let json = Route(
             .get, "/history/metric/{agents}/{metrics}/json", needs: .read, group: HistoryParameters.group,
@@ -68,14 +68,17 @@ package struct HistoryMetricRoutes: Sendable {
             request.warnAboutUnreadData(in: result.gaps)
             return .json(indent: indent) { json in json.object { $0.members(of: result, query) } }
         }
-        let csv = Route(
-            .get, "/history/metric/{agents}/{metrics}/csv", needs: .read, group: HistoryParameters.group,
-            summary: "Get the port counters of a past interval as CSV",
-            details: "One row per series and step.", pathParameters: [.agents, names],
-            queryParameters: parameters, takesFilters: true,
-            answer: .text(example: "time,metricName,agent,dataSource,ifname,value,max"), problems: Route.historyProblems
-        ) { try await metricTable($0, parameters, as: .csv) }
-        return [json, csv]
+        let files: [Route] = TableType.files.map { type in
+            Route(
+                .get, "/history/metric/{agents}/{metrics}/\(type.rawValue)", needs: .read,
+                group: HistoryParameters.group, summary: "Get the port counters of a past interval as \(type.title)",
+                details: "One row per series and step.", pathParameters: [.agents, names],
+                queryParameters: parameters, takesFilters: true,
+                answer: type.answer(header: "time,metricName,agent,dataSource,ifname,value,max"),
+                problems: Route.historyProblems
+            ) { try await metricTable($0, parameters, as: type) }
+        }
+        return [json] + files
     }
 
     private func selectingByLabels(
@@ -140,7 +143,7 @@ package struct HistoryMetricRoutes: Sendable {
     }
 
     private func metricTable(
-        _ request: RouteRequest, _ parameters: [Route.Parameter], as format: TableFormat
+        _ request: RouteRequest, _ parameters: [Route.Parameter], as format: TableType
     ) async throws -> HTTPResponse {
         let wantsRows = try request.wantsRows
         let (query, result) = try await metrics(request, parameters)
@@ -166,7 +169,7 @@ package struct HistoryMetricRoutes: Sendable {
             table.cell(series.points[step])
             table.cell(series.maxima.isEmpty ? nil : series.maxima[step])
         }
-        return try table.response()
+        return try table.response(to: request, name: "counters")
     }
 }
 

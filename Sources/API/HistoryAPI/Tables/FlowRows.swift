@@ -62,7 +62,7 @@ struct FlowRows {
         return Series(flow: flow, components: components, names: names, title: title, isOther: false)
     }
 
-    func table(as format: TableFormat) -> TableWriter {
+    func table(as format: TableType) -> TableWriter {
         let described = keys + namedKeys.map { keys[$0] + "_name" } + (listsPorts ? Self.portColumns : [])
         var table = TableWriter(format, columns: ["time"] + described + Self.figures)
         for (step, time) in times.map({ Timestamp.text($0) }).enumerated() {

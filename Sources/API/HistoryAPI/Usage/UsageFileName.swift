@@ -13,7 +13,7 @@ struct UsageFileName {
     /// - Parameters:
     ///   - rows: what a row is, such as `ports` or the name of a label.
     ///   - selector: the label parameters of the request, whose values are untrusted.
-    init(rows: String, selector: [(name: String, value: String)], interval: Range<Int64>) {
+    init(rows: String, selector: [(name: String, value: String)], interval: Range<Int64>, type: TableType) {
         let values = selector.filter { LabelSelector.labelName(in: $0.name) != "kind" }.map(\.value)
         let scalars = Array(values.joined(separator: " ").unicodeScalars.prefix(Self.ownerLengthMax))
         let words = scalars.split { !$0.properties.isAlphabetic && $0.properties.numericType == nil }
@@ -22,7 +22,7 @@ struct UsageFileName {
             String(Timestamp.text(time).prefix { $0 != "T" })
         }
         let parts: [String] = ["usage", rows] + owner + [days[0], "to", days[1]]
-        text = parts.joined(separator: "-") + ".csv"
+        text = parts.joined(separator: "-") + "." + type.rawValue
     }
 
     /// The value of the header (RFC 6266). Its plain `filename` allows only ASCII.

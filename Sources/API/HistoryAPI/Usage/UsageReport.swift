@@ -120,11 +120,12 @@ struct UsageReport {
         return listsPeriods ? columns + ["periods"] : columns
     }
 
-    func fileName(selector: [(name: String, value: String)]) -> UsageFileName {
-        UsageFileName(rows: label ?? (query.isSum ? "sum" : "ports"), selector: selector, interval: query.interval)
+    func fileName(selector: [(name: String, value: String)], type: TableType) -> UsageFileName {
+        UsageFileName(
+            rows: label ?? (query.isSum ? "sum" : "ports"), selector: selector, interval: query.interval, type: type)
     }
 
-    func table(as format: TableFormat, isByTime: Bool) -> TableWriter {
+    func table(as format: TableType, isByTime: Bool) -> TableWriter {
         var columns = Self.columns(label: label, listsPeriods: query.listsPeriods)
         if isByTime { columns[0] = "time" }
         var table = TableWriter(format, columns: columns)

@@ -40,7 +40,7 @@ package struct UsageRoutes: Sendable {
             Route.Parameter(
                 "breakdown", "true lists the ports of a sum as they count in it, each with its `periods`.",
                 example: "false"),
-            UsageSelection.groupBy, .part, .layout,
+            UsageSelection.groupBy, .part, .layout, .bom,
         ] + PortParameters.all + HistoryParameters.interval
 
     package var routes: [Route] {
@@ -63,28 +63,30 @@ package struct UsageRoutes: Sendable {
             request.warnAboutUnreadData(in: report.result.gaps)
             return .json(indent: indent) { json in json.object { report.write(to: &$0) } }
         }
-        let csv = Route(
-            .get, "/history/usage/{agents}/csv", needs: .read, group: HistoryParameters.group,
-            summary: "Get the volume and the 95th percentile of ports as CSV",
-            details: "One row per port, or with `step` per port and step.", pathParameters: [.agents],
-            queryParameters: Self.parameters, takesFilters: true,
-            answer: .text(example: UsageReport.columns().joined(separator: ",")),
-            problems: Route.historyProblems
-        ) { request in
-            let report = try await readingHistory { try await self.report(request) }
-            var response = try table(report, as: .csv, request)
-            let fileName = report.fileName(selector: request.labelParameters)
-            response.headers["content-disposition"] = fileName.contentDisposition
-            return response
+        let files: [Route] = TableType.files.map { type in
+            Route(
+                .get, "/history/usage/{agents}/\(type.rawValue)", needs: .read, group: HistoryParameters.group,
+                summary: "Get the volume and the 95th percentile of ports as \(type.title)",
+                details: "One row per port, or with `step` per port and step.", pathParameters: [.agents],
+                queryParameters: Self.parameters, takesFilters: true,
+                answer: type.answer(header: UsageReport.columns().joined(separator: ",")),
+                problems: Route.historyProblems
+            ) { request in
+                let report = try await readingHistory { try await self.report(request) }
+                var response = try table(report, as: type, request)
+                let fileName = report.fileName(selector: request.labelParameters, type: type)
+                response.headers["content-disposition"] = fileName.contentDisposition
+                return response
+            }
         }
-        return [json, csv]
+        return [json] + files
     }
 
-    private func table(_ report: UsageReport, as format: TableFormat, _ request: RouteRequest) throws
+    private func table(_ report: UsageReport, as format: TableType, _ request: RouteRequest) throws
         -> HTTPResponse
     {
         request.warn(gaps: report.result.gaps, isTruncated: report.result.isTruncated)
-        return try report.table(as: format, isByTime: request.wantsRows).response()
+        return try report.table(as: format, isByTime: request.wantsRows).response(to: request, name: "usage")
     }
 
     private func report(_ request: RouteRequest) async throws -> UsageReport {

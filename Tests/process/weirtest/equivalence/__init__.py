@@ -16,6 +16,7 @@ COMMON_PARAMETERS = {
     "labels": "current",
     "exact": "true",
     "layout": "rows",
+    "bom": "true",
     "part": "1/2",
     "iftype": "ethernetCsmacd",
     "ifname": "*1",
