@@ -164,8 +164,10 @@ def print_a_statement(console, server):
     equal("its days", [(row[0], row[3]) for row in console.rows("#days")], [("2023-11-14", volume)])
     console.wait_text("#summary", "November 2023", "provisional")
     for url in console.page.value("[...document.querySelectorAll('#downloads a')].map(a => a.pathname + a.search)"):
-        header = server.get(url).headers["content-disposition"]
-        check("a file names the customer", "-M%C3%BCller-S%C3%B6hne-2023-11-01-to-2023-11-14.csv" in header, header)
+        response = server.get(url)
+        header = response.headers["content-disposition"]
+        check("Excel recognizes the file", response.body.startswith(b"PK" if "/xlsx" in url else b"\xef\xbb\xbf"), url)
+        check("a file names the customer", "-M%C3%BCller-S%C3%B6hne-2023-11-01-to-2023-11-14." in header, header)
         check("also in ASCII", re.match(r'attachment; filename="usage-\w+-M_ller-S_hne-[\w.-]+";', header), header)
 
     console.page.command("Emulation.setEmulatedMedia", {"media": "print"})
@@ -188,7 +190,7 @@ def pages_agree(console, truth):
         return number(column(console, selector, title, row)[0], unit)
 
     def total(selector):
-        if console.text(f"{selector} .table-footer button:not(.csv, [hidden])"):
+        if console.text(f"{selector} .table-footer button:not(.csv, .xlsx, [hidden])"):
             console.click(f"{selector} button", "more row")
         return sum(map(number, column(console, selector, "Mean")))
 

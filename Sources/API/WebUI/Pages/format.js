@@ -54,6 +54,9 @@ export function duration(milliseconds) {
   return seconds < 172800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86400)} d`;
 }
 
+/** The zone of local times, such as Europe/Berlin. */
+export const timeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+
 /** A moment in milliseconds since the epoch, in local time. */
 export function clockTime(milliseconds) {
   return new Date(milliseconds).toLocaleTimeString('en-GB');

@@ -1,6 +1,7 @@
 // What all pages have in common: navigation, whether the server answers, whether answers are complete, the curl lines.
 
 import {make, setText} from './dom.js';
+import {timeZone} from './format.js';
 import {base, listeners, curl, loginAddress, Poll, request, session} from './server.js';
 import {withScope} from './data/scope.js';
 import {attackBanner} from './components/attack-banner.js';
@@ -23,7 +24,9 @@ const header = make('header', {class: 'site'},
   taskMenu, scopeSelector(), searchField(), health, account);
 const views = make('button', {type: 'button', id: 'saved-views', class: 'end', onclick: async () => (await import('./components/saved-views.js')).showViews()}, 'Saved');
 const help = make('a', {id: 'help', href: document.querySelector('link[rel=help]').href}, 'Help');
-const toolbar = make('div', {class: 'toolbar'}, pageMenu, views, help, 'timed' in document.body.dataset && timeControl());
+// Statements are in UTC.
+const zone = !('utc' in document.body.dataset) && make('span', {class: 'muted time-zone', title: 'The time zone of this page'}, timeZone);
+const toolbar = make('div', {class: 'toolbar'}, pageMenu, views, help, zone, 'timed' in document.body.dataset && timeControl());
 
 document.body.prepend(make('a', {class: 'skip', href: '#main'}, 'Skip to content'), header, leaderNotice, attackBanner(), warnings, partial, toolbar);
 

@@ -2,9 +2,9 @@
 // What a bill consists of: the ports of a sum with their times, and the five-minute rates behind its percentile.
 
 import { scaled } from '../format.js';
-import { csvURL, slot, usage, utcText } from '../data/usage.js';
+import { downloadURL, slot, usage, utcText } from '../data/usage.js';
 import { nameColumn, numberColumn, sentenceColumn, table, wide } from './columns.js';
-import { link, notice, render } from './elements.js';
+import { element, link, notice, render } from './elements.js';
 
 /** @typedef {import('../data/usage.js').Row} Row */
 /** @typedef {import('../data/time-range.js').Interval} Interval */
@@ -19,6 +19,16 @@ const periodsText = ({ periods = [] }) =>
 /** @param {'in' | 'out'} way */
 const volumeColumn = (way) =>
   numberColumn(`Volume ${way}`, (/** @type {Row} */ row) => row[way].bytes, (bytes) => scaled(bytes, 'B'), 'bytes');
+
+/** @param {string} title @param {Interval} period @param {Parameters} parameters */
+export const downloadLinks = (title, period, parameters) =>
+  element(
+    'span',
+    {},
+    element('a', { href: downloadURL(period, parameters, 'xlsx'), 'aria-label': `XLSX of ${title}` }, 'XLSX'),
+    ' or ',
+    link(`CSV of ${title}`, downloadURL(period, parameters, 'csv')),
+  );
 
 /** @param {HTMLElement} place @param {HTMLElement} downloads @param {number} limit of the rows shown at first */
 export function billedPorts(place, downloads, limit) {
@@ -46,9 +56,9 @@ export function billedPorts(place, downloads, limit) {
     render(
       downloads,
       hasRates
-        ? link('CSV of the five-minute rates', csvURL(period, { ...selection, step: '5m' }))
+        ? downloadLinks('the five-minute rates', period, { ...selection, step: '5m' })
         : 'Choose a month for its five-minute rates',
-      Boolean(groupBy) && [' · ', link('CSV of the ports', csvURL(period, { ...breakdown, n: exportedMax }))],
+      Boolean(groupBy) && [' · ', downloadLinks('the ports', period, { ...breakdown, n: exportedMax })],
       ports.length === portsMax && ` · the table has the largest ${portsMax} ports`,
     );
   };

@@ -15,7 +15,8 @@ import { problemURL } from './problem-parts.js';
  */
 /**
  * @typedef {import('../data/fabric.js').Problem & {incident?: string, link?: string, flows?: Flow[], from: number,
- *   to: number, occurrenceCount?: number, harm?: {lostPackets?: number}}} Finding
+ *   to: number, occurrenceCount?: number, occurrences?: {incident?: string}[],
+ *   harm?: {lostPackets?: number}}} Finding
  */
 /** @typedef {{status: string, summary: string, findings: Finding[], unchecked: string[]}} Direction */
 

@@ -41,8 +41,10 @@ import { caveats, RangeChart } from './range-chart.js';
  */
 
 const colourCount = 8;
-/** A live table is ranked by the latest rates once one of them is this many times the largest mean. */
-const surgeFactor = 2;
+/** So many of the colours can go to lower rows whose peaks stand out. */
+const spikeCountMax = 4;
+/** A live table is ranked by the latest rates while one of them is this many times the largest mean. */
+const surgeFactors = { begins: 2, lasts: 1.5 };
 /** In a longer range, the reader is not looking for what happens now. Unit: milliseconds. */
 const surgeRangeMax = 3_600_000;
 /** Smaller sampling errors are not worth the reader's attention. */
@@ -61,6 +63,18 @@ const fallbackReasons = {
 const ratesOf = (query) => isCount(query) ? ['mean'] : range.isLive ? ['latest', 'mean'] : ['mean', 'peak'];
 /** @param {Flow[]} flows @param {Rate} rate */
 const largest = (flows, rate) => Math.max(0, ...flows.map((flow) => flow[rate] ?? 0));
+
+/**
+ * The flows that a chart shows separately: the first ones, and those whose spikes would dominate it as "other".
+ * @param {Flow[]} flows in the order of the table
+ */
+function prominent(flows) {
+  const level = largest(flows.slice(0, colourCount), 'mean');
+  const spikes = flows.filter((flow) => (flow.peak ?? 0) > surgeFactors.begins * level)
+    .toSorted((a, b) => (b.peak ?? 0) - (a.peak ?? 0)).slice(0, spikeCountMax);
+  const chosen = [...new Set([...spikes, ...flows])].slice(0, colourCount);
+  return flows.filter((flow) => chosen.includes(flow));
+}
 
 /** @param {number} error relative @returns {string} empty if it is small */
 export const errorText = (error) => error >= errorShownMin ? ` ±${Math.round(100 * error)} %` : '';
@@ -139,17 +153,20 @@ export class FlowPanel {
     this.#result = result;
     const names = result.query.keys.map(shortKey);
     const keys = this.#options.keyTitles ?? (new Set(names).size < names.length ? result.query.keys : names);
+    const surgeFactor = this.#ranking === 'latest' ? surgeFactors.lasts : surgeFactors.begins;
     const isSurging = range.length <= surgeRangeMax &&
       largest(result.flows, 'latest') > surgeFactor * largest(result.flows, 'mean');
     const rates = ratesOf(result.query), hasLatest = rates.includes('latest');
     if (!rates.includes(this.#ranking)) this.#ranking = 'mean';
-    if (hasLatest && isSurging && !this.#isRankedByUser && this.#ranking !== 'latest') {
-      this.#ranking = 'latest';
+    const automatic = hasLatest && isSurging ? 'latest' : 'mean';
+    if (!this.#isRankedByUser && this.#ranking !== automatic) {
+      this.#ranking = automatic;
       this.#built = null;
     }
     const draw = () => {
       const flows = result.flows.toSorted((a, b) => (b[this.#ranking] ?? -1) - (a[this.#ranking] ?? -1));
-      const charted = flows.slice(0, colourCount), part = this.#options.omitsOther?.(result, charted, draw);
+      const charted = this.#isRankedByUser ? flows.slice(0, colourCount) : prominent(flows);
+      const part = this.#options.omitsOther?.(result, charted, draw);
       this.#assignColours(charted);
       // Live counts cannot be combined across ports, so an alert watches each.
       const mode = isCount(result.query) ? 'max' : result.mode;
@@ -294,13 +311,20 @@ export class FlowPanel {
           title: `Sampling error (95 % confidence) from ${counted(samples, 'sample')}`,
         }, error < errorShownMax ? errorText(error) : ` (${counted(samples, 'sample')})`)
         : null;
+    /** A percentile or another statistic that the samples do not support. @param {Flow} flow */
+    const unsupported = ({ upperBound, samples }) =>
+      element(
+        'small',
+        { class: 'muted', title: counted(samples, 'sample') },
+        ` (too few samples${upperBound ? `; below ${this.format(upperBound)}` : ''})`,
+      );
     const title = isCount(query) ? 'Count' : rate[0].toUpperCase() + rate.slice(1);
     const plain = numberColumn(title, (/** @type {Flow} */ flow) => flow[rate], format, symbolOf(query));
     /** @param {Flow} flow */
     const margin = (flow) =>
       rate === 'peak'
         ? element('small', { class: 'muted' }, errorText(flow.peakError))
-        : rate === 'mean' && error(flow);
+        : rate === 'mean' && (flow.upperBound === undefined ? error(flow) : unsupported(flow));
     /** @type {Column} */
     const painted = { ...plain, paint: (cell, flow) => render(cell, format(flow[rate]), margin(flow)) };
     const column = rate === 'peak' ? painted : withBar(painted, (flow) => (flow[rate] ?? 0) / this.#largest);

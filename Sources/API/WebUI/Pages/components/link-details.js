@@ -40,6 +40,7 @@ const nearLines = {
 };
 const farLines = { discards: 'discards', errors: 'errors' };
 const counters = Object.keys(nearLines);
+const polledKinds = ['discards', 'errors', 'saturation'];
 
 /** @param {(number | null | undefined)[]} values */
 const sum = (values) => values.some(isNumber) ? values.map((value) => value ?? 0).reduce((a, b) => a + b) : null;
@@ -282,6 +283,23 @@ const lanesOf = ({ problems }, port) =>
 /** Faulty lanes come first, then the dimmest. @param {LaneRow} row */
 const laneRank = ({ isLow, rx }) => isLow.rx || isLow.tx ? -1 : rx?.microwatts ?? 0;
 
+/**
+ * An open incident states its latest poll, which may have only the end of a burst. A finding states the highest one.
+ * @param {import('../data/incidents.js').Incident} incident @param {import('./finding-list.js').Finding[]} findings
+ */
+function withRecordedPeak(incident, findings) {
+  const stated = incident.symptoms?.find(({ summary }) => summary && incident.summary.endsWith(summary));
+  if (!stated || !polledKinds.includes(stated.kind)) return incident;
+  const own = findings.filter((finding) =>
+    finding.incident === incident.id && finding.kind === stated.kind &&
+    keyOf(finding.location) === keyOf(stated.location ?? {})
+  );
+  // Each direction has a finding, and that of a repeated fault may have the peak of another incident.
+  const isShared = own[0]?.occurrences?.some((occurrence) => occurrence.incident !== incident.id);
+  if (own.length !== 1 || isShared) return incident;
+  return { ...incident, summary: incident.summary.slice(0, -stated.summary.length) + own[0].summary };
+}
+
 /** @param {AbortSignal} signal */
 async function update(signal) {
   const known = await linkAt(agent, ifindex, signal);
@@ -309,9 +327,9 @@ async function update(signal) {
   laneTable.show(ports.flatMap((port) => lanesOf(link, port)).sort((a, b) => laneRank(a) - laneRank(b)));
   const [events, recorded] = await Promise.all([eventsInRange(scope, signal), showRecorded(link, signal)]),
     { incidents } = events;
-  byId('incidents').hidden = incidents.length === 0;
-  incidentTable.show(incidents);
   const checks = known ? await checksInRange(signal) : {}, { findings = [] } = checks;
+  byId('incidents').hidden = incidents.length === 0;
+  incidentTable.show(incidents.map((incident) => withRecordedPeak(incident, findings)));
   // The others are in the list of incidents.
   const unlisted = findings.filter((finding) => finding.flows || !finding.incident);
   render(byId('verdict'), conclusion(link, events, recorded, checks), findingList(unlisted));

@@ -1,7 +1,7 @@
 // @ts-check
 // Mutes for a scope and a time, which need no incident.
 
-import { dateTime } from '../format.js';
+import { dateTime, timeZone } from '../format.js';
 import { filterText, listText, parseFilter, parseList } from '../data/form-text.js';
 import { scope as pageScope } from '../data/scope.js';
 import { sentenceColumn, viewColumn, wide } from './columns.js';
@@ -91,7 +91,7 @@ export function showMutes() {
     byId('mute-lengths'),
     Object.entries(lengths).map(([title, length]) => button(title, () => setLength(length))),
   );
-  render(byId('time-zone'), `Time zone: ${Intl.DateTimeFormat().resolvedOptions().timeZone}`);
+  render(byId('time-zone'), `Time zone: ${timeZone}`);
   byId('new-mute').onclick = () => open({ filter: pageScope, end: Date.now() + hour });
   byId('mute-tonight').onclick = () => open({ filter: pageScope, ...tonight() });
 }

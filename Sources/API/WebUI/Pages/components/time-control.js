@@ -1,7 +1,7 @@
 // @ts-check
 // Selects the time range: live with a length, or fixed.
 
-import { clockTime, dateTime, duration } from '../format.js';
+import { clockTime, dateTime, duration, timeZone } from '../format.js';
 import { range, serverTime } from '../data/time-range.js';
 import { button, element, render } from './elements.js';
 
@@ -39,6 +39,7 @@ function editRange() {
       },
       element('label', {}, 'From', from),
       element('label', {}, 'To', to),
+      element('span', { class: 'muted full time-zone' }, `Time zone: ${timeZone}`),
       element(
         'span',
         { class: 'buttons' },

@@ -2,7 +2,7 @@
 // The usage of one port or one sum in a period: its figures, chart, warnings and ports.
 
 import { TimeChart } from '../chart.js';
-import { dateTime, duration, nothing, percent, scaled } from '../format.js';
+import { dateTime, duration, nothing, percent, scaled, timeZone } from '../format.js';
 import { directions, larger, rowOf, slot, stepFor, usage } from '../data/usage.js';
 import { billedPorts } from './billed-ports.js';
 import { byId, element, figure, muted, render, sentence, verdict } from './elements.js';
@@ -80,7 +80,7 @@ async function showTrend(chart, row, period, recorded, signal) {
   render(
     byId('legend'),
     series.map(({ colour, label }) => legendEntry(colour.slice('--'.length), label)),
-    muted(`means of ${duration(step)}, in local time; the percentile is that of five-minute rates`),
+    muted(`means of ${duration(step)}, in the time zone ${timeZone}; the percentile is that of five-minute rates`),
   );
   showFigures(row, previous);
 }

@@ -39,6 +39,7 @@ import { range as timeRange } from './time-range.js';
  * @property {Points} points
  * @property {number | null} [error] relative, with 95 % confidence
  * @property {number} [total] of the query's value, over the range
+ * @property {number | null} [upperBound] present if the samples are too few for the query's statistic
  * @property {number} [samples]
  * @property {string} [agent]
  * @property {string} [dataSource]

@@ -62,9 +62,14 @@ export const usagePath = ({ from, to }, { agent = 'ALL', ...parameters }, format
  */
 export const usage = (interval, parameters, signal) => get(usagePath(interval, parameters), {}, signal);
 
-/** @param {Interval} interval @param {import('./api.js').Parameters} parameters */
-export const csvURL = (interval, parameters) =>
-  new URL(scopedRequest(usagePath(interval, parameters, 'csv')), base).href;
+/**
+ * Without a byte order mark, Excel does not recognize UTF-8.
+ * @param {Interval} interval @param {import('./api.js').Parameters} parameters @param {'csv' | 'xlsx'} type
+ */
+export function downloadURL(interval, parameters, type) {
+  const marked = type === 'csv' ? { ...parameters, bom: 'true' } : parameters;
+  return new URL(scopedRequest(usagePath(interval, marked, type)), base).href;
+}
 
 /**
  * The parameters that request a sum for each value of a label. All ports inherit the label of a switch, and their sum

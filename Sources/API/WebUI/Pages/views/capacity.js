@@ -13,7 +13,6 @@ import { labelPrefix, literal, scope } from '../data/scope.js';
 import { serverTime } from '../data/time-range.js';
 import { pageURL, parameter } from '../data/urls.js';
 import {
-  csvURL,
   directions,
   forecasts,
   larger,
@@ -25,6 +24,7 @@ import {
   usagePath,
   utcText,
 } from '../data/usage.js';
+import { downloadLinks } from '../components/billed-ports.js';
 import { choice } from '../components/choice.js';
 import {
   exported,
@@ -37,7 +37,7 @@ import {
   viewColumn,
   wide,
 } from '../components/columns.js';
-import { badge, button, byId, element, link, notice, render } from '../components/elements.js';
+import { badge, button, byId, element, notice, render } from '../components/elements.js';
 import { locationLinks, locationText } from '../components/mentions.js';
 import { loadAttachedHosts, otherEndColumn } from '../components/other-end.js';
 import { refresh } from '../components/refresh.js';
@@ -193,7 +193,7 @@ const reload = refresh(byId('main'), async (signal) => {
     byId('links-note'),
     'growth is the mean of the second half minus that of the first · ',
     ports.truncated && 'some ports are missing · ',
-    link(`CSV of up to ${count(exportedMax)} ports`, csvURL(period, { ...byLink, n: exportedMax })),
+    downloadLinks(`up to ${count(exportedMax)} ports`, period, { ...byLink, n: exportedMax }),
   );
   showCurl([['Ports', csvPath], ['By provider', usagePath(period, { groupBy: 'label.provider' }, 'csv')]]);
   const times = await forecasts(shown.links.map((row) => row.id), signal);
