@@ -23,7 +23,9 @@ extension DefinitionSet {
         for node in topology.nodes { if let agent = node.agent { nodeNames.add(node.name, of: agent) } }
         for agent in changed.ordered() {
             let place: String = "name \(shown(agent.description))"
-            do throws(DefinitionError) { try nodeNames.check(assignedNames[agent]?.name, for: agent, replacing: old) } catch {
+            do throws(DefinitionError) {
+                try nodeNames.check(assignedNames[agent]?.name, for: agent, replacing: old)
+            } catch {
                 throw error.inside(place)
             }
             guard let other = agentsByName[key(agent)]?.first(where: { $0 != agent }) else { continue }

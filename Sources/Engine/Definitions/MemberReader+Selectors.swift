@@ -21,7 +21,8 @@ extension MemberReader {
         try list(name, countMax: countMax).map { text throws(DefinitionError) in
             if let prefix = AddressPrefix(exactly: text) { return prefix }
             try rejectHostBits(in: text, at: place(of: name))
-            throw DefinitionError(.badValue, at: place(of: name), "expected an address or a prefix, found \(shown(text))")
+            throw DefinitionError(
+                .badValue, at: place(of: name), "expected an address or a prefix, found \(shown(text))")
         }
     }
 

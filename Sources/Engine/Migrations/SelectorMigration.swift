@@ -69,7 +69,8 @@ package enum SelectorMigration {
             let comparison: Substring = rest.prefix { !"&|()".contains($0) }
             let key: Substring = comparison.prefix { $0 != "=" }
             let isPlainKey: Bool = !key.contains { ":~".contains($0) }
-            let isAddressKey: Bool = isPlainKey && ["source", "destination", "agent", "nexthop"].contains { key.contains($0) }
+            let isAddressKey: Bool =
+                isPlainKey && ["source", "destination", "agent", "nexthop"].contains { key.contains($0) }
             let values: Substring = comparison.dropFirst(key.count + 1)
             result += isAddressKey && !values.isEmpty ? "\(key)=\(networks(in: values))" : String(comparison)
             result += rest[comparison.endIndex...].prefix(1)

@@ -55,7 +55,8 @@ package struct WorkloadRequest: Sendable {
         addresses = try texts(body["addresses"], "addresses")?.map { text in
             guard let prefix = AddressPrefix(exactly: text) else {
                 let problem: String? = AddressPrefix.hostBitsProblem(in: text)
-                throw invalid("addresses: " + (problem ?? "\(JSONValue.quotedPrefix(of: text)) is not an IP address or prefix"))
+                throw invalid(
+                    "addresses: " + (problem ?? "\(JSONValue.quotedPrefix(of: text)) is not an IP address or prefix"))
             }
             return prefix
         }

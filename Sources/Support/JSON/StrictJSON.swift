@@ -42,7 +42,8 @@ package enum StrictJSON {
     private static func significantDigits(of literal: some Sequence<UInt8>) -> [UInt8] {
         let zero = UInt8(ascii: "0")
         let mantissa: [UInt8] = literal.prefix { !isExponentMark($0) }.filter { $0 >= zero }
-        guard let first = mantissa.firstIndex(where: { $0 != zero }), let last = mantissa.lastIndex(where: { $0 != zero })
+        guard let first = mantissa.firstIndex(where: { $0 != zero }),
+            let last = mantissa.lastIndex(where: { $0 != zero })
         else { return [] }
         return Array(mantissa[first...last])
     }

@@ -81,7 +81,8 @@ struct SelectorTests {
         let name: String = kind.isOnlyOne ? "" : "a"
         let expected = try Definition(kind, json: json(explicit))
         var set = DefinitionSet.empty
-        let refused: [DefinitionError] = set.restore(try DefinitionDocument(text: text, sizeMax: .max), reservedMetricNames: [])
+        let refused: [DefinitionError] = set.restore(
+            try DefinitionDocument(text: text, sizeMax: .max), reservedMetricNames: [])
         #expect(refused.isEmpty)
         #expect(set.definition(of: kind, name: name) == expected)
         #expect(try Definition(kind, json: set.storedJSON(of: kind, name: name) ?? .null) == expected)
@@ -119,7 +120,8 @@ struct SelectorTests {
     @Test func theExplicitEmptyPatternMatchesWhatLacksTheLabel() throws {
         let mute = try MuteDefinition(json: json("{filter:{'label.site':[{empty:true}]}}"))
         let isMuted: [Bool] = [[:], ["site": "ams1"]].map { (labels: [String: String]) in
-            let location = MuteDefinition.Location(agent: "10.0.0.1", node: nil, ifIndex: nil, port: nil, labels: labels)
+            let location = MuteDefinition.Location(
+                agent: "10.0.0.1", node: nil, ifIndex: nil, port: nil, labels: labels)
             return mute.matches(kind: "errors", locations: [location], at: 0)
         }
         #expect(isMuted == [true, false])

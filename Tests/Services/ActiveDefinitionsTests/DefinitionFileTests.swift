@@ -49,8 +49,14 @@ import Testing
         (mitigating + "  neighbors: ''\n", "line 4: protection: neighbors: is empty"),
         // YAML would read the first as a string.
         (#"{"maps": {"a": {"b": [9007199254740993]}}}"#, #"line 1, column 23: expected a number in "b""#),
-        ("thresholds:\n  a: {metric: b, value: 9007199254740993}", #"line 2: threshold "a": value: "9007199254740993" cannot"#),
-        (#"{"maps": {}, "maps": {}}"#, #"line 1, column 14: expected each member once, found the duplicate name "maps""#),
+        (
+            "thresholds:\n  a: {metric: b, value: 9007199254740993}",
+            #"line 2: threshold "a": value: "9007199254740993" cannot"#
+        ),
+        (
+            #"{"maps": {}, "maps": {}}"#,
+            #"line 1, column 14: expected each member once, found the duplicate name "maps""#
+        ),
         // In braces, the parser that gets further has the real mistake.
         ("{flows: {a: {value: bytes}},\n maps: *none}", "line 2: unknown anchor"),
         (#"{"flows": {} "maps": {}}"#, "line 1, column 14: expected ',' or '}'"),

@@ -165,6 +165,8 @@ extension DefinitionPlan {
 extension OwnSwitchNames {
     /// For one of several definitions, which the error names.
     func check(_ definition: Definition, of id: DefinitionID, replacing old: DefinitionSet) throws(DefinitionError) {
-        do throws(DefinitionError) { try check(definition, named: id.name, replacing: old) } catch { throw id.locating(error) }
+        do throws(DefinitionError) { try check(definition, named: id.name, replacing: old) } catch {
+            throw id.locating(error)
+        }
     }
 }

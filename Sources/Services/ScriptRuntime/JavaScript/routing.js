@@ -109,7 +109,8 @@
     },
     bgpRemoveRoute: (router, prefix) => isDone('DELETE', pathOf(router, prefix)),
     bgpRouteCount: (router) => countOf(path('bgp', 'routepusher', named(router), 'json')),
-    bgpAddFlow: (router, rule) => isDone('PUT', path('bgp', 'flowspec', named(router), 'json'), withAllConditions(rule)),
+    bgpAddFlow: (router, rule) =>
+      isDone('PUT', path('bgp', 'flowspec', named(router), 'json'), withAllConditions(rule)),
     bgpRemoveFlow: (router, rule) => isDone('DELETE', path('bgp', 'flowspec', named(router), 'json'), rule),
     bgpFlowCount: (router) => countOf(path('bgp', 'flowspec', named(router), 'json')),
     bgpTopPrefixes: topPrefixes('topprefixes'),

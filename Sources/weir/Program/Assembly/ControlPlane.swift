@@ -150,7 +150,8 @@ struct ControlPlane: Sendable {
             Protector.Dependencies(
                 queries: queries, definitions: definitions, counting: model.counting, events: node.events,
                 logEvents: node.logEvents,
-                datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect.map(\.description), notifier: attacks,
+                datagrams: { node.ingest().datagramsReceived }, prefixes: settings.protect.map(\.description),
+                notifier: attacks,
                 speaker: node.speaker,
                 followerLosses: node.followerLosses,
                 mitigationObstacle: {
