@@ -555,7 +555,7 @@ let package = Package(
         tests(
             "Engine/ShardEngineTests",
             [
-                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "Definitions", "FloodSampling", "FlowLanguage", "JSON",
+                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "Definitions", "FloodSampling", "FlowLanguage", "JSON", "Labels",
                 "Membership", "MetricCatalogue", "NetworkTopology", "PacketBuilding", "QueryScope", "SeededRandom", "SFlow", "ShardEngine",
                 "Wire",
             ]),

@@ -19,7 +19,7 @@ package enum Question: Sendable {
         TenantPortQuery.self, NamingQuery.self, InterfaceQuery.self,
         FabricQuery.self, DeviceQuery.self, PortSeriesQuery.self, PortChangesQuery.self,
         MatchCountQuery<DataSourceQuery>.self, MatchCountQuery<PortQuery>.self, HostSearchQuery.self,
-        AgentCensusQuery.self,
+        AgentCensusQuery.self, RateFindingQuery.self,
     ]
 }
 

@@ -37,6 +37,9 @@ package final class Agent {
     package internal(set) var statistics = AgentStatistics()
     /// nil until DDoS detection looks at one of the agent's samples. Not part of snapshots.
     var floodMeter: AgentMeter?
+    /// nil unless a sample has lately repeated a sequence number.
+    var recentSamples: RecentSamples?
+    var rateChecks = RateChecks()
     var keySampling = KeySampling()
     var inspectionSchedule = InspectionSchedule()
     /// Not part of snapshots.

@@ -154,12 +154,17 @@ package struct AgentJudgement: Sendable {
     private func twice(_ agents: [ServerLook.Agent]) -> Finding? {
         let doubled = agents.filter { $0.duplicates > 0 }
         guard !doubled.isEmpty else { return nil }
+        let who = doubled.map { agent in
+            let own = agent.sources.contains(agent.address) ? agent.address : agent.sources.first
+            let others = agent.sources.filter { $0 != own }
+            return agent.name + (others.isEmpty ? "" : " (also from \(listed(others)))")
+        }
         return .hint(
-            "Datagrams from \(listed(doubled.map(\.name))) arrive twice. Duplicates are counted only once.",
+            "The samples of \(listed(who)) arrive twice. Duplicates are counted only once.",
             advice:
                 """
-                Check for two collectors on the device that both point to this server, a switch that duplicates the packets, or a \
-                forwarding definition or tenant that leads back here. This wastes bandwidth.
+                Check for two collectors on the device that both point to this server, a switch that duplicates the packets, \
+                another collector that forwards them here, or a forwarding definition or tenant that leads back here. This wastes bandwidth.
                 """
         )
     }

@@ -1,5 +1,5 @@
 // Turns the lasting warnings of queries into findings that name the setting to change. A finding is a fault if totals
-// lack traffic.
+// lack traffic, or a port reports a wrong sampling rate.
 
 package import JSON
 internal import ResponseCodes
@@ -9,7 +9,7 @@ struct LastingWarning: Sendable {
     let kind: WarningCode
     /// Empty for a warning about the entire network.
     let agents: [String]
-    /// A port, or a BGP neighbor.
+    /// Some ports, or a BGP neighbor.
     let example: String
 
     /// nil for a kind of a later release.
@@ -17,7 +17,7 @@ struct LastingWarning: Sendable {
         guard let kind = json["kind"]?.text.flatMap(WarningCode.init(rawValue:)) else { return nil }
         self.kind = kind
         agents = (json["agents"]?.list ?? []).compactMap { $0.text.map(harmless) }
-        example = harmless(json["example"]?.text ?? "")
+        example = harmless(json["example"]?.text ?? "", lengthMax: 400)
     }
 }
 
@@ -57,6 +57,14 @@ package enum WarningDiagnosis {
     }
 
     private static func finding(_ warning: LastingWarning, who: String) -> Finding? {
+        if warning.kind == .samplingMismatch, !warning.example.isEmpty {
+            return .fault(
+                "Ports report a wrong sampling rate: \(warning.example). Their samples stand for more packets than they have "
+                    + "counted, so Weir estimates the rate from the counters.",
+                advice:
+                    "Fix the sampling rate on \(who), or state the true one in the label `sampling_rate` of these ports. "
+                    + "/fabric/problems/json?kind=sampling_mismatch lists them.")
+        }
         guard let (what, advice) = wording(of: warning.kind, who: who, example: warning.example) else { return nil }
         return Finding(weight: warning.kind.lacksTraffic ? .fault : .hint, what: what, advice: advice)
     }

@@ -32,4 +32,25 @@ struct SuspensionTests {
         network.run(seconds: 15)
         #expect(network.mitigations == ["ddos_discard_syn_192.0.2.1"])
     }
+
+    @Test func anAttackWithASuspectedRateNeedsApprovalUntilOtherSamplesProveIt() throws {
+        var network = Simulation(try automatic())
+        let syn = try key("192.0.2.1", "syn")
+        network.set(syn, packets: 1e6, bytes: 60) { sample, _ in sample.isRateSuspected = true }
+        network.run(seconds: 30)
+        #expect(network.mitigations == [] && network.attack(syn)?.warning?.hasPrefix("the rate is uncertain") == true)
+        network.set(syn, packets: 1e6, bytes: 60)
+        network.run(seconds: 20)
+        #expect(network.mitigations == ["ddos_discard_syn_192.0.2.1"] && network.attack(syn)?.warning == nil)
+    }
+
+    @Test func anAttackThatTheCorrectedRateRefutesIsNeverMitigated() throws {
+        var network = Simulation(try automatic())
+        let syn = try key("192.0.2.1", "syn")
+        network.set(syn, packets: 1e6, bytes: 60) { sample, _ in sample.isRateSuspected = true }
+        network.run(seconds: 30)
+        network.set(syn, packets: 1e3, bytes: 60)
+        network.run(seconds: 60)
+        #expect(network.events == ["began \(syn.name)", "ended \(syn.name)"])
+    }
 }

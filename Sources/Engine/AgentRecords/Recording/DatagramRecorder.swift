@@ -31,17 +31,23 @@ package struct AcceptedDatagram: Sendable, BitwiseCopyable {
     }
 }
 
-/// A flow sample that lacks its sampling rate or its direction, with the values that the shard assumed.
+/// A flow sample that lacks its sampling rate or its direction, or whose rate may have been corrected, with the values
+/// that the shard assumed.
 package struct InferredSample: Sendable, BitwiseCopyable {
     package let dataSource: DataSource
     package let sequenceNumber: UInt32
     package let samplingRate: UInt32
     package let isEgress: Bool
+    /// Whether all flow samples of its datagram are listed, and not only those that lack something.
+    package let isOneOfAll: Bool
 
-    package init(dataSource: DataSource, sequenceNumber: UInt32, samplingRate: UInt32, isEgress: Bool) {
+    package init(
+        dataSource: DataSource, sequenceNumber: UInt32, samplingRate: UInt32, isEgress: Bool, isOneOfAll: Bool = false
+    ) {
         self.dataSource = dataSource
         self.sequenceNumber = sequenceNumber
         self.samplingRate = samplingRate
         self.isEgress = isEgress
+        self.isOneOfAll = isOneOfAll
     }
 }

@@ -63,6 +63,7 @@ extension FloodSample: WireCodable {
         }
         writer.write(isEdge)
         writer.write(isDiscarded)
+        writer.write(isRateSuspected)
         writer.write(payload)
     }
 
@@ -83,6 +84,7 @@ extension FloodSample: WireCodable {
             default: .bridge(sourceIndex)
             }
         (isEdge, isDiscarded) = (try reader.value(), try reader.value())
+        isRateSuspected = try reader.value()
         payload = try reader.value()
         guard (1...FloodSample.packetsMax).contains(packets) else { throw reader.fault(.badValue) }
     }

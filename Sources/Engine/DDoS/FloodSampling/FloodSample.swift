@@ -38,6 +38,8 @@ package struct FloodSample: Hashable, Sendable {
     package var isEdge = false
     /// Whether the agent reports that it dropped the packet.
     package var isDiscarded = false
+    /// Whether the samples of its port stand for more packets than it has counted, and the true rate is undecided.
+    package var isRateSuspected = false
 
     package init(_ packet: FloodPacket, packets: Double, time: Int64, agent: IPAddress, datagram: UInt32) {
         self.packet = packet

@@ -107,11 +107,13 @@ package struct Attack: Sendable {
     var exposedTunnels: [Tunnel] = []
     /// The detector's `suspension`, if the attack needs approval because of it.
     var suspension: String?
+    /// Whether its proof may rest on samples that stand for more packets than their port has counted.
+    var isRateUncertain = false
 
     /// What limits its mitigation, for the operator.
     package var warning: String? {
         let suspended: String? = suspension.map { "automatic mitigation is suspended, so it needs approval: \($0)" }
-        let warnings: [String] = [tunnelWarning, inferenceWarning, suspended].compactMap(\.self)
+        let warnings: [String] = [rateWarning, tunnelWarning, inferenceWarning, suspended].compactMap(\.self)
         return warnings.isEmpty ? nil : warnings.joined(separator: "; ")
     }
 

@@ -87,6 +87,7 @@ extension Detector {
     ) {
         let time = Double(sample.time) / 1e9
         guard !track.thresholds.isEmpty || track.isAttacked else { return }
+        if sample.isRateSuspected { noteSuspectedRate(in: track) }
         let known = track.series.count
         var certain: RateEstimate?
         var isProfiled: Bool = explanation != .certain
@@ -155,6 +156,7 @@ extension Detector {
         }
         guard track.isAttacked else { return }
         recordOrigin(of: track)
+        confirmRate(of: track)
         let becomesCertain: Bool = isCertain && track.attack?.isInferred == true
         if becomesCertain {
             track.attack?.isInferred = false

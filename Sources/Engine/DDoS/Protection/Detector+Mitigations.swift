@@ -57,7 +57,7 @@ extension Detector {
     private func mode(for attack: Attack) -> Policy.Mode {
         if isSuspended(attack) { return .ask }
         let mode = configuredMode(for: attack)
-        if mode == .automatic, attack.isDoubtful { return .ask }
+        if mode == .automatic, attack.isDoubtful || attack.awaitsTrueRate { return .ask }
         return mode
     }
 
@@ -71,7 +71,9 @@ extension Detector {
         return attack.key.scope != .outgoing && configuredMode(for: attack) == .automatic
     }
 
-    func mayEscalate(_ attack: Attack) -> Bool { suspension == nil || attack.decision == .mitigate }
+    func mayEscalate(_ attack: Attack) -> Bool {
+        suspension == nil && !attack.isRateUncertain || attack.decision == .mitigate
+    }
 
     // MARK: Planning
 
@@ -142,7 +144,7 @@ extension Detector {
             plan.proposals[key] = proposal
             guard attack.confirmed != nil, attack.decision != .ignore else { continue }
             // A forged attack on a prefix must not prevent the mitigation of real ones on its hosts.
-            if attack.isDoubtful, needsApproval(attack) { continue }
+            if attack.isDoubtful || attack.awaitsTrueRate, needsApproval(attack) { continue }
             let isWide = !key.target.isHost || key.scope == .group
             let replaced = (isWide ? attacks : []).filter { narrow in
                 covers(key, narrow.key) && narrow.decision != .ignore && narrow.escalation.level == 0

@@ -141,6 +141,7 @@ package final class Detector {
             for moment in stride(from: start, to: second, by: 1) { recordMoment(of: track, second: moment) }
         }
         track.attack?.confirmed = now
+        track.attack?.isRateUncertain = hasSuspectedRate(track)
         track.attack?.isUnverified = now - track.lastVerified >= Detector.provenSeconds
         track.attack?.isInferred = now - track.lastCertain >= Detector.provenSeconds
         cachedPlan = nil

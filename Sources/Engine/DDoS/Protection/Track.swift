@@ -73,6 +73,8 @@ final class Track {
     var lastCertain: Double = -Double.infinity
     /// When `sum` was last near the thresholds.
     var lastSuspicion: Double = -Double.infinity
+    /// When it last had a sample with a suspected sampling rate.
+    var lastSuspectedRate: Double = -Double.infinity
     /// During an attack on a prefix: when hosts inside it last exceeded their own thresholds.
     var provenHosts: [IPAddress: Double] = [:]
 

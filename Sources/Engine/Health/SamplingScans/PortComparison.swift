@@ -7,7 +7,6 @@
 
 internal import AgentRecords
 internal import History
-internal import AgentCoverage
 internal import SFlow
 
 private typealias Amounts = SamplingComparison.Amounts

@@ -19,6 +19,8 @@ struct InstanceTable: ~Copyable {
     /// Their number is a power of two.
     private var hints = Slab(repeating: SeriesHint.none, count: 16)
     var drops = DroppedSamples()
+    /// Set by a sample that may be a copy, until the end of its datagram.
+    var hasRepeatedNumber = false
     var sampledPorts = SampledPorts()
 
     /// Random per process: agents choose the keys and must not be able to choose collisions.
@@ -143,6 +145,9 @@ extension InstanceTable {
     /// The index of the series' data source in the agent's `sources`.
     func source(of place: Int) -> Int { Int(series[place].source) }
 
+    /// The sequence number of the latest sample; nil for an unknown series.
+    func lastNumber(of key: SampleInstance.Key) -> UInt32? { place(of: key).map { series[$0].sequence.last } }
+
     /// The sampling rate for a sample of the series that declares none.
     func samplingRate(of place: Int) -> UInt32 { series[place].sampling.assumed(missed: losses(of: place).missed) }
 
@@ -150,6 +155,7 @@ extension InstanceTable {
     mutating func observe(
         _ number: UInt32, at place: Int, subAgentRun: UInt32, datagramIsLate: Bool
     ) -> SequenceVerdict {
+        if series[place].sequence.mayRepeat(number) { hasRepeatedNumber = true }
         let verdict = series[place].observe(number, subAgentRun: subAgentRun, datagramIsLate: datagramIsLate)
         if verdict != .inOrder {
             var new = losses(of: place)

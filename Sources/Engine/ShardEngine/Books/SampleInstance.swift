@@ -169,6 +169,12 @@ struct SamplingRate: Sendable, BitwiseCopyable {
         return pool / received
     }
 
+    /// Whether the pool counts packets, and shows about the declared rate. Many agents only add that rate for each sample.
+    func isConfirmed(missed: Double) -> Bool {
+        let deviation = abs(pool / ((received + missed) * Double(declared)) - 1)
+        return deviation > 1e-9 && deviation < 0.2
+    }
+
     /// The declared rate, or else the one that the pool shows. Like a declared rate, it does not make up for lost samples.
     func assumed(missed: Double) -> UInt32 {
         let generated = received + missed

@@ -20,6 +20,11 @@ package enum SequenceVerdict: Hashable, Sendable {
         case .inOrder, .gap, .late, .duplicate: false
         }
     }
+
+    /// Whether more datagrams may be missing than a lossy path drops at once.
+    var interruptsSamples: Bool {
+        if case .gap(let lost) = self { lost >= 16 } else { isStart }
+    }
 }
 
 /// The largest gap, and the largest step back, that are not taken for a restart.
@@ -85,6 +90,9 @@ struct SampleSequence: Sendable, BitwiseCopyable {
 
     /// Whether this number directly follows the last.
     func isNext(_ number: UInt32) -> Bool { isRunning && number == last &+ 1 }
+
+    /// Whether this number may have been received before. Some agents give all samples the number 0.
+    func mayRepeat(_ number: UInt32) -> Bool { isRunning && number != 0 && Int32(bitPattern: number &- last) <= 0 }
 
     /// - Parameters:
     ///   - isLate: whether the datagram with the sample is late. Only then a step back is no restart.

@@ -109,9 +109,9 @@ extension Agent {
 
     // MARK: Devices with the same address
 
-    /// Whether two streams are from two devices: each was heard after both had begun.
+    /// Whether two streams are from two devices: each was heard after both had begun, and their samples differ.
     private static func areApart(_ a: SubAgent, _ b: SubAgent) -> Bool {
-        a.number == b.number && a.source != b.source
+        a.number == b.number && a.source != b.source && a.run != b.run
             && min(a.lastArrival, b.lastArrival) > max(a.firstArrival, b.firstArrival)
     }
 

@@ -41,7 +41,19 @@ extension DatagramIngest {
             }
         }
         if isLAG { setLAGType(ofSource: source) }
-        if layout == .interfaceCounters { memory.recording?.notePort(source, of: agent, at: arrival) }
+        if layout == .interfaceCounters { notePoll() }
+    }
+
+    /// Called after an if_counters record has been stored.
+    private func notePoll() {
+        let isSampled: Bool = agent.rateChecks.isSampled(source: source)
+        guard isSampled || memory.recording != nil,
+            let reading = memory.portColumns.reading(of: source, of: agent, at: arrival)
+        else { return }
+        memory.recording?.note(reading, of: agent)
+        guard isSampled else { return }
+        PolledPort(agent: agent, source: source, subAgent: subAgent, reading: reading, arrival: arrival, memory: memory)
+            .checkRates()
     }
 
     mutating func endCounterSample() {

@@ -31,6 +31,7 @@ extension DatagramIngest {
                 DatagramStamp.digest(datagram)
             }
             record.payload = payload
+            record.isRateSuspected = isRateSuspected
             tap.with { $0.add(record) }
         }
     }

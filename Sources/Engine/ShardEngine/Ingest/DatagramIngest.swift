@@ -42,6 +42,12 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     var traffic = SampledTraffic()
     /// Whether `traffic` still lacks the length of the current sample's packet.
     var awaitsFrameLength = false
+    /// Whether the sampling rate of any port is suspected or corrected. The agent's samples then take the general path.
+    let checksRates: Bool
+    /// Whether that of the current sample is suspected.
+    var isRateSuspected = false
+    /// Where the current sample is tallied once its length is known.
+    private var tallied: (slot: RateSlot, reportedRate: UInt32, dataSource: Int, isUndirected: Bool)?
 
     init(
         shard: Shard, agent: Agent, _ header: DatagramHeader, _ place: SequenceCheck, arrival: Int64, weight: UInt8
@@ -58,6 +64,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         time = RecordArrival(arrival: arrival, uptimeMilliseconds: header.uptimeMilliseconds, elementOffset: 0)
         facts = Uncounted(shard.memory.flows.samples).with { $0.unusedFacts }
         self.weight = UInt32(weight)
+        checksRates = agent.rateChecks.affectsSamples
     }
 
     // Stored references would be counted for every datagram.
@@ -96,7 +103,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         _ index: Int, in datagram: RawSpan, _ memory: IngestMemory, _ batch: FlowBatch, _ samples: SampleRows
     ) -> Bool {
         let sample = memory.ahead.samples.flow(index)
-        guard sample.samplingRate != 0 else { return false }
+        guard sample.samplingRate != 0, !checksRates else { return false }
         if sample.omitsDataSource, showsEgress(sample.flowSample) { return false }
         let isWatched = hasFlows || shard.hasTopology || isTapped || agent.keySampling.isDue(at: arrival)
         var contents = SampleContents()
@@ -109,6 +116,9 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         traffic.add(frameLength: sample.frameLength)
         guard let place = countPlain(sample, memory.ahead.hints[index]) else { return true }
         source = sample.dataSource.isInterface ? place : agent.openSampledPort(sample.input) ?? place
+        agent.rateChecks.add(
+            to: RateSlot(source: source, isEgress: sample.direction == .egress), rate: sample.samplingRate, dataSource: place,
+            frameLength: sample.frameLength, isUndirected: sample.omitsDataSource || sample.input == sample.output)
         guard isWatched else { return true }
         isIngress = sample.direction == .ingress
         findHosts(at: sample.dataSource.isInterface ? sample.dataSource.index : sample.input)
@@ -150,16 +160,29 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         return true
     }
 
-    /// Records a flow sample in its series, and adds the sampling rate and direction if it lacks them.
-    /// - Returns: the index of the series; nil for a new one beyond the limit.
+    /// Records a flow sample in its series, finds its port, and adds the sampling rate and direction if it lacks them.
+    /// - Returns: the index of its data source; nil for a new one beyond the limit.
     private mutating func complete(_ sample: inout FlowSample) -> Int? {
         guard let series = instance(.flow, sample.dataSource) else { return nil }
         agent.instanceTable.observe(sample, at: series, subAgentRun: run, datagramIsLate: isLate)
         let lacksRate = sample.samplingRate == 0
         if lacksRate { sample.samplingRate = agent.instanceTable.samplingRate(of: series) }
         if sample.omitsDataSource { sample.isInferredEgress = showsEgress(sample) }
-        if lacksRate || sample.isInferredEgress { memory.recording?.note(inferred: sample) }
-        return series
+        let dataSource = agent.instanceTable.source(of: series)
+        source = sample.dataSource.isInterface ? dataSource : agent.openSampledPort(sample.port ?? 0) ?? dataSource
+        if !sample.isACLTriggered, sample.direction != .unknown { checkRate(of: &sample, dataSource: dataSource) }
+        if checksRates || lacksRate || sample.isInferredEgress { memory.recording?.note(inferred: sample, isOneOfAll: checksRates) }
+        return dataSource
+    }
+
+    /// Gives the sample the true sampling rate of its port, if that is known to be another.
+    private mutating func checkRate(of sample: inout FlowSample, dataSource: Int) {
+        let slot = RateSlot(source: source, isEgress: sample.direction == .egress)
+        tallied = (slot, sample.samplingRate, dataSource, sample.omitsDataSource || sample.input == sample.output)
+        guard checksRates, let rate = agent.rateChecks.rates[slot.index], rate.isStated || rate.reportedRate == sample.samplingRate
+        else { return }
+        isRateSuspected = rate.isSuspected(at: arrival)
+        sample.samplingRate = rate.trueRate ?? sample.samplingRate
     }
 
     /// Counts a flow sample for its data source, and finds out whether anything looks at its contents.
@@ -167,10 +190,10 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         shard.counters.flowSamples &+= 1
         isWanted = false
         tapped = nil
-        guard let series = complete(&sample) else { return }
-        source = agent.instanceTable.source(of: series)
-        if isTapped { tapped = (sample, source) }
-        if !sample.dataSource.isInterface, let port = agent.openSampledPort(sample.port ?? 0) { source = port }
+        tallied = nil
+        isRateSuspected = false
+        guard let dataSource = complete(&sample) else { return }
+        if isTapped { tapped = (sample, dataSource) }
         isIngress = sample.direction == .ingress
         findHosts(at: sample.port ?? 0)
     }
@@ -192,7 +215,11 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
 
     mutating func flowRecord(_ layout: FlowLayoutID, at body: Range<Int>, in datagram: RawSpan) {
         if awaitsFrameLength, layout == .sampledHeader {
-            traffic.add(frameLength: (try? SampledHeader.read(datagram.extracting(body)))?.frameLength ?? 0)
+            let frameLength = (try? SampledHeader.read(datagram.extracting(body)))?.frameLength ?? 0
+            traffic.add(frameLength: frameLength)
+            if let (slot, rate, dataSource, isUndirected) = tallied.take() {
+                agent.rateChecks.add(to: slot, rate: rate, dataSource: dataSource, frameLength: frameLength, isUndirected: isUndirected)
+            }
             awaitsFrameLength = false
         }
         if isWanted || tapped != nil { facts.with { $0.record(layout, at: body) } }
@@ -234,6 +261,7 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     mutating func beginDiscardedPacket(_ sample: DiscardedPacket) -> Bool {
         shard.counters.notifications &+= 1
         tapped = nil
+        tallied = nil
         isWanted = false
         guard let series = instance(.notification, sample.dataSource) else { return true }
         agent.instanceTable.observe(sample, at: series, subAgentRun: run, datagramIsLate: isLate)

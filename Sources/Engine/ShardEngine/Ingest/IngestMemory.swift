@@ -19,6 +19,7 @@ package final class IngestMemory {
     var updated: [(structure: StructureID, source: Int)] = []
     /// Number of shards that collect samples for DDoS detection.
     var tappedShards = 0
+    let portColumns = PortColumns()
     /// nil if no history is recorded.
     let recording: Recording?
     /// The ports of the latest profiles, the most recently used last.

@@ -49,23 +49,31 @@ extension Shard {
             counters.agentsRefused &+= 1
             return
         }
-        agent.with {
-            ingest(bytes, header, of: $0, samples: samples, udpSource: udpSource, arrival: arrival, weight: weight)
+        agent.with { agent in
+            if let recent = agent.recentSamples {
+                return ingest(
+                    bytes, header, of: agent, besides: recent, samples: samples, udpSource: udpSource, arrival: arrival,
+                    weight: weight)
+            }
+            let place = agent.book(header, bytes, udpSource: udpSource, arrival: arrival)
+            ingest(
+                bytes, header, of: agent, place, samples: samples, udpSource: udpSource, arrival: arrival,
+                weight: weight)
         }
     }
 
+    /// Processes the samples of a datagram whose sequence number has been checked.
     @inline(__always)
-    private func ingest(
-        _ bytes: RawSpan, _ header: DatagramHeader, of agent: Agent, samples: Range<Int>?, udpSource: IPAddress,
-        arrival: Int64,
-        weight: UInt8
+    func ingest(
+        _ bytes: RawSpan, _ header: DatagramHeader, of agent: Agent, _ place: SequenceCheck, samples: Range<Int>?,
+        udpSource: IPAddress, arrival: Int64, weight: UInt8
     ) {
-        let place = agent.book(header, bytes, udpSource: udpSource, arrival: arrival)
         guard place.verdict != .duplicate else {
             counters.duplicates &+= 1
             return
         }
         counters.accepted &+= 1
+        if weight > 1 || place.verdict.interruptsSamples { agent.rateChecks.lastDisturbance = agent.lastArrival }
         Uncounted(memory.flows).with {
             $0.beginDatagram(
                 header, byteCount: bytes.byteCount, weight: UInt32(weight), arrival: arrival, Uncounted(installed))
@@ -80,6 +88,7 @@ extension Shard {
         } else {
             decodeSamples(bytes, header, into: &visitor)
         }
+        if agent.instanceTable.hasRepeatedNumber { agent.watchForCopies(at: arrival) }
         inspectFabric(bytes, header, of: agent, arrival: arrival)
         if weight > 1 { samplesLeftOut &+= (counters.samples &- samplesBefore) &* UInt64(weight &- 1) }
         record(
@@ -141,7 +150,7 @@ extension Agent {
     }
 
     /// Counts a datagram for its sub-agent and for the agent as a whole.
-    fileprivate func book(_ header: DatagramHeader, _ bytes: RawSpan, udpSource: IPAddress, arrival: Int64)
+    func book(_ header: DatagramHeader, _ bytes: RawSpan, udpSource: IPAddress, arrival: Int64)
         -> SequenceCheck
     {
         let place = observe(header, bytes, udpSource: udpSource, arrival: arrival)

@@ -38,7 +38,7 @@ extension Shard {
 
 extension Agent {
     /// Bytes that all datagrams touch, that counter samples touch, and that queries read.
-    static let sampledBytes = 576, polledBytes = 1_048, queriedBytes = 264
+    static let sampledBytes = 656, polledBytes = 1_128, queriedBytes = 264
 }
 
 extension FlowState {

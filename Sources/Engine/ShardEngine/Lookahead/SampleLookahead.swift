@@ -68,6 +68,7 @@ struct SampleLookahead: ~Copyable {
                     let hint = agent.instanceTable.hint(isCounter ? .counter : .flow, sample.dataSource)
                     hints[index] = hint
                     agent.instanceTable.prefetchSeries(hint)
+                    agent.rateChecks.tallies.prefetch(RateSlot(source: hint.source, isEgress: false).index)
                     if isCounter { agent.prefetchPlacesOfRows(hint.source) } else { agent.flowDirectory.prefetch(hint.source) }
                 }
             }

@@ -12,6 +12,7 @@ struct PortColumns {
     private let counters: [UInt64]
     private let octetSteps: [CompiledStructure.NumberStep]
 
+    private static let summedPortsMax: Int = 1_024
     private static let countersOfFormulas = [
         "ifinpkts": "ifinucastpkts", "ifoutpkts": "ifoutucastpkts", "ifinutilization": "ifinoctets",
         "ifoututilization": "ifoutoctets",
@@ -37,6 +38,19 @@ struct PortColumns {
             return nil
         }
         return reading(of: source, ifIndex: name.index, in: &agent.tables[index], at: arrival)
+    }
+
+    /// The sums over all ports; nil for so many that adding them at each poll would take too long.
+    func octetRates(of agent: Agent) -> (input: Double, output: Double)? {
+        guard let index = agent.table(table), agent.tables[index].rows.count <= PortColumns.summedPortsMax else {
+            return nil
+        }
+        func sum(_ metric: Int) -> Double {
+            agent.tables[index].rows.indices.reduce(0) {
+                $0 + Double.maximum(0, agent.tables[index].numbers[$1, numbers[metric]])
+            }
+        }
+        return (sum(0), sum(1))
     }
 
     private func reading(of source: Int, ifIndex: UInt32, in table: inout StructureTable, at arrival: Int64)

@@ -8,24 +8,22 @@ internal import SFlow
 /// Collects these facts while a datagram is processed.
 final class Recording {
     let recorder: any DatagramRecorder
-    private let columns = PortColumns()
     private var inferred: [InferredSample] = []
     private(set) var ports: [PortReading] = []
 
     init(_ recorder: any DatagramRecorder) { self.recorder = recorder }
 
-    func note(inferred sample: FlowSample) {
+    func note(inferred sample: FlowSample, isOneOfAll: Bool) {
         inferred.append(
             InferredSample(
                 dataSource: sample.dataSource, sequenceNumber: sample.sequenceNumber, samplingRate: sample.samplingRate,
-                isEgress: sample.isInferredEgress))
+                isEgress: sample.isInferredEgress, isOneOfAll: isOneOfAll))
     }
 
     /// Called after an if_counters record has been stored.
-    func notePort(_ source: Int, of agent: Agent, at arrival: Int64) {
+    func note(_ reading: PortReading, of agent: Agent) {
         // A repeated record leaves the row as it is.
-        guard let reading = columns.reading(of: source, of: agent, at: arrival), ports.last?.ifIndex != reading.ifIndex
-        else { return }
+        guard ports.last?.ifIndex != reading.ifIndex else { return }
         ports.append(reading)
         // The type of a new port is part of the profile.
         if reading.interval == 0 { agent.nameChanges.isPending = true }

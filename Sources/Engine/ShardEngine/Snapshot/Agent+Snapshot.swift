@@ -27,6 +27,9 @@ extension Agent {
         writer.write(sources)
         writeSubAgents(into: &writer)
         instanceTable.write(into: &writer)
+        writer.write(recentSamples != nil)
+        recentSamples?.write(into: &writer)
+        rateChecks.write(into: &writer)
         let written = tables.filter { !$0.rows.isEmpty }
         writer.write(unsigned: UInt64(written.count))
         for table in written { table.write(into: &writer) }
@@ -64,6 +67,8 @@ extension Agent {
         try readSubAgents(&reader)
         let bounds = AgentBounds(sourceCount: sources.count, newest: newest)
         instanceTable = try InstanceTable(from: &reader, bounds)
+        if try reader.value(Bool.self) { recentSamples = try RecentSamples(from: &reader, bounds) }
+        rateChecks = try RateChecks(from: &reader, bounds)
         try readTables(&reader, of: shard, bounds)
         try readCustom(&reader, bounds)
         for place in definitions.flows where try reader.value(Bool.self) {

@@ -36,7 +36,7 @@ package struct ShardSnapshot {
     private let resting: [IPAddress]
 
     /// Increase it in a release that derives a different state from the same datagrams without adding a tag.
-    private static let countingRevision: UInt32 = 1
+    private static let countingRevision: UInt32 = 2
 
     /// Equal for builds that know the same tagged fields and count alike. Only their hashes are comparable.
     package static let revision: UInt64 = SnapshotDigest(([countingRevision] + WireTag.allCases.map(\.rawValue)).wireBytes).value

@@ -1,7 +1,7 @@
 // Reports the ports whose samples disagree with their counters. The network may be fine, but its flows are measured
 // wrongly.
 
-internal import AgentRecords
+package import AgentRecords
 package import Bytes
 
 struct SamplingProblems: Sendable {
@@ -10,16 +10,39 @@ struct SamplingProblems: Sendable {
     /// When they last agreed.
     private var agreed: [SwitchPort: Int64] = [:]
 
+    /// The ports at which a shard corrects the rate. The history then has samples that agree, so its verdicts do not
+    /// apply.
+    fileprivate private(set) var corrected: [SwitchPort: [RateCorrection]] = [:]
+
     /// How long a verdict holds without another: the port may be idle, or wait for its turn in a large fabric.
     private static let lifetime = 2 * hour
 
     var counts: (agreeing: Int, mismatched: Int) { (agreed.count, mismatched.count) }
 
     fileprivate var starts: [IPAddress: Int64] {
-        Dictionary(mismatched.map { ($0.key.agent, $0.value.start) }, uniquingKeysWith: min)
+        let uncorrected = mismatched.filter { corrected[$0.key] == nil }
+        return Dictionary(uncorrected.map { ($0.key.agent, $0.value.start) }, uniquingKeysWith: min)
+    }
+
+    mutating func note(_ findings: [RateFinding], at now: Int64) {
+        let decided: [RateFinding] = findings.filter { $0.state == .corrected && $0.mismatch != nil }
+        guard !decided.isEmpty || !corrected.isEmpty else { return }
+        let byPort: [SwitchPort: [RateFinding]] = Dictionary(grouping: decided, by: \.current.port)
+        corrected = byPort.mapValues { $0.map(\.current) }
+        let verdicts: [SamplingVerdict] = byPort.map { port, findings in
+            SamplingVerdict(
+                agent: port.agent, ifIndex: port.ifIndex,
+                start: findings.map(\.current.interval.lowerBound).min() ?? now,
+                end: now, mismatches: findings.compactMap(\.mismatch))
+        }
+        apply(verdicts, at: now)
     }
 
     mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) {
+        apply(verdicts.filter { corrected[SwitchPort($0.agent, $0.ifIndex)] == nil }, at: now)
+    }
+
+    private mutating func apply(_ verdicts: [SamplingVerdict], at now: Int64) {
         for verdict in verdicts.ordered(by: { $0.end < $1.end }) {
             let port = SwitchPort(verdict.agent, verdict.ifIndex)
             mismatched[port] = verdict.mismatches.isEmpty ? nil : (verdict, mismatched[port]?.start ?? verdict.start)
@@ -39,7 +62,8 @@ struct SamplingProblems: Sendable {
             assertInvariant(!verdict.mismatches.isEmpty && agreed[port] == nil, "BUG: a mismatched port agrees")
             let location = report.location(agent: port.agent, ifIndex: port.ifIndex)
             return verdict.mismatches.map { mismatch in
-                var problem = mismatch.problem(at: location, start: start)
+                let correction: RateCorrection? = corrected[port]?.first { $0.isEgress == (mismatch.kind == .output) }
+                var problem = mismatch.problem(at: location, start: start, correction: correction)
                 // The settings of one agent are one cause.
                 problem.subjects = [Subject.sampling(port.agent)]
                 return .failing(problem)
@@ -55,7 +79,12 @@ extension FabricReport {
     /// The numbers of ports whose samples were compared with their counters.
     package var comparedPorts: (agreeing: Int, mismatched: Int) { sampling.counts }
 
-    /// Since when the samples of each agent with a mismatch have disagreed with its counters.
+    /// The ports whose samples count with the rate that their counters show, in their order.
+    package var correctedRates: [RateCorrection] {
+        sampling.corrected.filter { showsMismatches(of: $0.key.agent) }.ordered { $0.key < $1.key }.flatMap(\.value)
+    }
+
+    /// Since when the samples of each agent with an uncorrected mismatch have disagreed with its counters.
     package var mismatchStarts: [IPAddress: Int64] { sampling.starts.filter { showsMismatches(of: $0.key) } }
 
     fileprivate func showsMismatches(of agent: IPAddress) -> Bool {
@@ -64,9 +93,14 @@ extension FabricReport {
 }
 
 extension SamplingMismatch {
-    fileprivate func problem(at location: FabricProblem.Location, start: Int64) -> FabricProblem {
+    fileprivate func problem(at location: FabricProblem.Location, start: Int64, correction: RateCorrection?)
+        -> FabricProblem
+    {
         let share = sampled / counted
         let direction = kind == .input ? "input" : "output"
+        let corrected: String? = correction.map {
+            "it reports a sampling rate of 1 in \($0.reportedRate), so Weir counts them with 1 in \($0.trueRate)"
+        }
         let cause =
             share > 1
             ? "the reported sampling rate is wrong, or packets are sampled twice"
@@ -76,14 +110,15 @@ extension SamplingMismatch {
         let summary =
             kind == .reversed
             ? "\(location) has input and output reversed: the samples of each direction match the counters of the other"
-            : "The samples of \(location) account for \(share.percent) of its \(direction) counters: \(cause)"
+            : "The samples of \(location) account for \(share.percent) of its \(direction) counters: \(corrected ?? cause)"
         return FabricProblem(
             .samplingMismatch, .info, at: location,
             variant: kind == .reversed ? "reversed" : kind == .input ? "in" : "out", start: start,
             summary,
             evidence: [
                 "sampledPercent": 100 * share, "sampledBitsPerSecond": sampled, "countedBitsPerSecond": counted,
-                "samples": Double(samples),
+                "samples": Double(samples), "reportedSamplingRate": correction.map { Double($0.reportedRate) } ?? .nan,
+                "correctedSamplingRate": correction.map { Double($0.trueRate) } ?? .nan,
             ])
     }
 }

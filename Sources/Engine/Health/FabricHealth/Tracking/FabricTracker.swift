@@ -173,6 +173,8 @@ package struct FabricTracker: Sendable {
     /// Records a comparison of the samples and counters of some agents. It shows after the next `update`.
     package mutating func note(_ verdicts: [SamplingVerdict], at now: Int64) { report.sampling.note(verdicts, at: now) }
 
+    package mutating func note(_ findings: [RateFinding], at now: Int64) { report.sampling.note(findings, at: now) }
+
     /// Records what the history shows about the drops of ports. It takes effect with the next `update`.
     package mutating func note(filtering: Set<SwitchPort>, examined: Set<SwitchPort>?, latestDrops: [SwitchPort: Int64])
     {

@@ -1,5 +1,5 @@
-// The comparison of samples with counters. `CounterCheck` supplies the sums of a sub-agent, and `PortComparison` those
-// of a port.
+// The comparison of samples with counters. `CounterCheck` supplies the sums of a sub-agent. `PortComparison` has those
+// of a port in the history, and `RateEvidence` in its shard.
 
 package struct SamplingComparison {
     /// Packets, and bytes.
@@ -16,7 +16,7 @@ package struct SamplingComparison {
     package private(set) var packets: Outcome, bytes: Outcome
 
     /// Agents report counters that are up to this old. Unit: nanoseconds.
-    package static let counterAgeMax = 5 * Nanoseconds.second
+    package static let counterAgeMax: Int64 = 5_000_000_000
 
     /// - Parameters:
     ///   - weight: what one sample stands for.

@@ -1,0 +1,123 @@
+// A sample counts once, whatever datagrams it arrives in. Genuine samples with repeated numbers all count.
+
+import Bytes
+import DatagramBuilding
+import SFlow
+import Testing
+
+@testable import ShardEngine
+
+@Suite struct SampleCopies {
+    private let sender = Sender()
+
+    private var counted: UInt64 { sender.shard.counters.flowSamples }
+
+    private func sample(_ number: UInt32, from: UInt32 = 1) -> Framed {
+        .sampled(number, .port(1), input: 1, output: 1 + from, pool: number &* 1_000)
+    }
+
+    private func send(
+        _ samples: [Framed], from source: UInt32 = 1, number: UInt32, second: UInt32, subAgent: UInt32 = 0
+    ) {
+        sender.udpSource = IPAddress(v4: 0xC000_0200 + source)
+        sender.sendRaw(Datagram(subAgent: subAgent, sequence: number, uptime: 86_400_000 + 1_000 * second, samples))
+    }
+
+    /// The first copy counts, because nothing was remembered before it.
+    @Test(arguments: [1, 2] as [UInt32], [50, 5_000_000, 0 &- 70_000] as [UInt32])
+    func copiesWithTheirOwnDatagramNumbers(source: UInt32, offset: UInt32) {
+        for second: UInt32 in 1...200 {
+            sender.wait(1)
+            // The sample numbers wrap.
+            let samples = [sample(2 * second &- 101), sample(2 * second &- 100)].filter {
+                $0.body[0..<4] != [0, 0, 0, 0]
+            }
+            send(samples, number: second, second: second)
+            send(samples, from: source, number: second &+ offset, second: second)
+        }
+        #expect(counted == 399 + 2)
+        #expect(sender.view()?.agent.sharedBy == [])
+    }
+
+    @Test(arguments: [1, 2] as [UInt32])
+    func collectorsShareTheDatagramNumbers(source: UInt32) {
+        for second: UInt32 in 1...100 {
+            sender.wait(1)
+            send([sample(second)], number: 2 * second, second: second)
+            send([sample(second)], from: source, number: 2 * second + 1, second: second)
+        }
+        #expect(counted == 100 + 1)
+        #expect(sender.view()?.agent.statistics.lost == 0)
+    }
+
+    @Test func eitherFeedIsFasterOrLosesDatagrams() {
+        for second: UInt32 in 1...100 {
+            sender.wait(1)
+            let samples = [
+                sample(second), .counters(second, .port(1), [.interface(1, inOctets: UInt64(second) * 500)]),
+            ]
+            var feeds: [UInt32] = second % 2 == 1 ? [1, 2] : [2, 1]
+            if second % 7 == 0 { feeds.removeLast() }
+            for feed in feeds { send(samples, from: feed, number: feed * 1_000_000 + second, second: second) }
+        }
+        #expect(counted == 100 + 1)
+        #expect(sender.view()?.agent.sharedBy == [])
+        #expect(sender.number("ifinoctets", at: .port(1)) == 500)
+    }
+
+    @Test func copiesArePackedDifferently() {
+        for second: UInt32 in 1...100 {
+            sender.wait(1)
+            send([sample(2 * second), sample(2 * second + 1)], number: second, second: second)
+            send([sample(2 * second + 1), sample(2 * second + 2)], from: 2, number: 5_000_000 + second, second: second)
+        }
+        #expect((201...203).contains(counted))
+    }
+
+    @Test func aMovedShardKnowsTheOriginals() throws {
+        for second: UInt32 in 1...10 {
+            send([sample(second)], number: second, second: second)
+            if second < 10 { send([sample(second)], from: 2, number: 5_000_000 + second, second: second) }
+        }
+        let moved = Shard()
+        try moved.restore(ShardSnapshot(of: sender.shard).pieces)
+        let copy = Datagram(sequence: 5_000_010, uptime: 86_410_000, [sample(10)]).bytes
+        moved.ingest(copy.span.bytes, udpSource: IPAddress(v4: 0xC000_0202), arrival: sender.now)
+        #expect(moved.counters.flowSamples == counted)
+    }
+
+    /// All packets are equal.
+    @Test(arguments: [[0, 0, 0], [7, 7, 7], [1, 2, 3], [3, 1, 2]] as [[UInt32]])
+    func everyDatagramHasTheSameNumbers(numbers: [UInt32]) {
+        for number: UInt32 in 1...50 { send(numbers.map { sample($0) }, number: number, second: number / 10) }
+        #expect(counted == 150)
+    }
+
+    @Test func samplesShareTheirNumber() {
+        for number: UInt32 in 1...60 {
+            send([sample(number / 3), sample(number / 3)], number: number, second: number / 3)
+        }
+        #expect(counted == 120)
+    }
+
+    @Test func twoDevicesAndTwoSubAgentsHaveTheSameNumbers() {
+        for second: UInt32 in 1...50 {
+            sender.wait(1)
+            send([sample(second)], number: second, second: second)
+            send([sample(second, from: 2)], from: 2, number: 5_000_000 + second, second: second)
+            send([sample(second)], number: second, second: second, subAgent: 1)
+        }
+        #expect(counted == 150)
+        #expect(sender.view()?.agent.sharedBy.count == 2)
+    }
+
+    @Test func restartsAndReordering() {
+        for _ in 1...4 {
+            for number: UInt32 in [1, 2, 4, 3, 5, 6, 7, 8, 9, 10] {
+                sender.wait(1)
+                send([sample(number)], number: number, second: number)
+            }
+        }
+        #expect(counted == 40)
+    }
+}
