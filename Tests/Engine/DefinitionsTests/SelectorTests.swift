@@ -111,6 +111,11 @@ struct SelectorTests {
         #expect(refusal(.rule, rule).hasPrefix("match.\(name): is empty"))
     }
 
+    @Test func emptyAlternative() {
+        let rule: String = "{match:{'source-port':['=53','']},\(Self.discard)}"
+        #expect(refusal(.rule, rule).hasPrefix("match.source-port: is empty"))
+    }
+
     @Test(arguments: patterns) func emptyPattern(template: Template) throws {
         #expect(refusal(template.kind, template.body("''")).hasPrefix("\(template.place): is empty"))
         #expect(refusal(template.kind, template.body("null")).hasPrefix("\(template.place): expected"))

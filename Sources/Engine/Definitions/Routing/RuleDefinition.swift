@@ -161,7 +161,11 @@ extension MemberReader {
         guard case .array(let elements) = value(name) else { return try text(name)?.trimmed }
         var texts: [String] = []
         for element in elements.prefix(DefinitionLimits.filterItems) {
-            texts.append(try readText(element, at: place(of: name)))
+            let text: String = try readText(element, at: place(of: name))
+            guard !text.trimmed.isEmpty else {
+                throw DefinitionError(.ambiguous, at: place(of: name), "is empty in part; remove the empty element")
+            }
+            texts.append(text)
         }
         return texts.joined(separator: "|")
     }
