@@ -83,14 +83,15 @@ HISTORY_QUERIES = [
     BY_AGENT,
     DAILY,
     DURING_OUTAGE,
-    f"{FLOWS}?keys=ipsource,ipdestination&n=3&basedOn=summaries&step=1d&{LAST_DAY}",
+    f"{FLOWS}?keys=ipsource,ipdestination&n=3&aggMode=max&basedOn=summaries&step=1d&{LAST_DAY}",
     f"{FLOWS}?keys=agent&aggMode=sum&basedOn=summaries&step=1h&{LAST_HOUR}",
     f"{FLOWS}?keys=ifname:inputifindex&aggMode=sum&step=1m&{between(DEPARTURE - 120, DEPARTURE + 120)}",
     f"/history/metric/ALL/sum:ifinoctets,ifoutoctets/json?n=2&step=20m&{ALWAYS}",
     f"{USAGE}?sum=true&{LAST_HOUR}",
     f"{FLOWS}?keys=ifname:inputifindex&aggMode=sum&step=1m&{between(RENAMING - 140, RENAMING + 160)}",
     # A scan for one agent skips parts of a merged segment.
-    f"/history/flows/10.0.1.1/json?keys=ipsource,ipdestination&n=3&exact=true&basedOn=samples&step=20m&{LAST_HOUR}",
+    "/history/flows/10.0.1.1/json?keys=ipsource,ipdestination&n=3&aggMode=max&exact=true&basedOn=samples&step=20m"
+    f"&{LAST_HOUR}",
     # The volumes of the periods around a shard move.
     f"{USAGE}?sum=true&step=5m&{between(DEPARTURE - 600, DEPARTURE + 300)}",
     # In a cluster that hour is split between workers, so each port needs the polls that both have stored.

@@ -42,10 +42,11 @@ def capture_of(source: str, directory: pathlib.Path) -> pathlib.Path:
     return capture
 
 
-def trials(source: str, has_cluster: bool, browser: Browser | None) -> Iterator[tuple[str, Trial]]:
+def trials(source: str, mode: str | None, has_cluster: bool, browser: Browser | None) -> Iterator[tuple[str, Trial]]:
     """The finished trials of one input, with their names."""
     if source == "demo":
         with demo_trial() as trial:
+            trial.mode = mode
             check_laws(trial, browser)
         yield source, trial
         return
@@ -53,10 +54,12 @@ def trials(source: str, has_cluster: bool, browser: Browser | None) -> Iterator[
     with temporary_directory() as directory:
         capture = capture_of(source, pathlib.Path(directory))
         with server_trial(capture) as single:
+            single.mode = mode
             check_laws(single, browser)
             yield name, single
             if has_cluster:
                 with cluster_trial(capture, single) as trial:
+                    trial.mode = mode
                     check_laws(trial, single=single)
                 yield f"{name} (cluster)", trial
 
@@ -73,6 +76,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("weir", help="program under test")
     parser.add_argument("inputs", nargs="+", help="a capture, `demo`, a seed of Tools/Networks, or seeds such as 0-99")
+    parser.add_argument("--agg-mode", choices=["dedup"], help="name this mode in flow queries (default: none)")
     parser.add_argument("--cluster", action="store_true", help="also replay each capture into a cluster")
     parser.add_argument("--pages", action="store_true", help="also read the console in Chromium")
     arguments = parser.parse_args()
@@ -86,7 +90,7 @@ def main() -> int:
     with browsing() if arguments.pages else contextlib.nullcontext() as browser:
         for source in expanded(arguments.inputs):
             try:
-                for name, trial in trials(source, arguments.cluster, browser):
+                for name, trial in trials(source, arguments.agg_mode, arguments.cluster, browser):
                     report(name, trial)
                     checked.update(trial.checked)
                     violated.update(law for law, _ in trial.violations)

@@ -32,6 +32,7 @@ struct ComparisonJSON {
         let warnings = comparison.warnings { inventory.location(agent: $0, ifIndex: nil).description }
         return .members([
             "interval": json(of: comparison.during), "baseline": json(of: comparison.before),
+            "aggMode": .string(comparison.during.query.mode.rawValue),
             "comparable": .bool(comparison.total != nil), "complete": .bool(warnings.isEmpty),
             "warnings": warnings.textsJSON, "warningCodes": warnings.codesJSON,
             "total": comparison.total.map { json(of: $0, in: nil) }, "dimensions": .object(dimensions),

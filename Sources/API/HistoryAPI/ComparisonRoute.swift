@@ -2,6 +2,7 @@
 
 internal import APISupport
 internal import FabricHealth
+internal import FlowLanguage
 internal import History
 package import HTTPRouter
 internal import JSON
@@ -29,8 +30,7 @@ package struct ComparisonRoute: Sendable {
     }
 
     private static let parameters =
-        HistoryFlowResolver.parameters.filter { !["step", "fs", "aggMode"].contains($0.name) } + [
-            Route.Parameter("aggMode", "As in `/history/flows`, but dedup by default.", example: "max"),
+        HistoryFlowResolver.parameters.filter { !["step", "fs"].contains($0.name) } + [
             Route.Parameter(
                 "baselineFrom", "Start of the baseline (default: it is as long as the interval).", example: "-30m"),
             Route.Parameter("baselineTo", "End of the baseline (default: `from`).", example: "-15m"),
@@ -47,7 +47,8 @@ package struct ComparisonRoute: Sendable {
                 that `grew` and `shrank` most, and the flows of `keys` if that is given. Only a `change` beyond its \
                 `margin`, the \
                 sampling error and what lost samples explain, is listed. \
-                Rates are per second. `comparable` is false if an interval was not \
+                Rates are per second, and `aggMode` names the mode of the total. \
+                `comparable` is false if an interval was not \
                 recorded, and `warnings` \
                 explain why a result is not `complete`.
                 """,
@@ -64,18 +65,40 @@ package struct ComparisonRoute: Sendable {
             let earlier = try baseline(for: interval, request)
             let both = min(interval.lowerBound, earlier.lowerBound)..<max(interval.upperBound, earlier.upperBound)
             let query = try await flowQueries.query(
-                of: request, hasPoints: false, mode: .dedup, parameters: Self.parameters, selectingDuring: both)
+                of: request, hasPoints: false, defaultMode: Self.defaultMode, parameters: Self.parameters,
+                selectingDuring: both)
             let baseline = try baseline(for: query.interval, request)
             let comparison = try await readingHistory {
-                try await TrafficComparison(
-                    query, baseline: baseline, groupsByHost: groupsByHost, traffic.reader(for: request))
+                try await compare(query, with: baseline, groupsByHost: groupsByHost, request)
             }
             request.warn(
                 about: traffic.reader(for: request).samplingCaveats(at: query.agents, before: query.interval.upperBound)
             )
             let result = writer.json(of: comparison)
-            return .json(indent: indent) { $0.value(result) }
+            return .json(indent: indent) { $0.value(result) }.stating(mode: comparison.during.query.mode)
         }
+    }
+
+    /// The query's keys apply to only one of the dimensions.
+    private static func defaultMode(of query: HistoryFlowsQuery) -> HistoryFlowsQuery.Mode {
+        var total: HistoryFlowsQuery = query
+        total.definition.keys = []
+        return total.defaultMode
+    }
+
+    private func compare(
+        _ query: HistoryFlowsQuery, with baseline: Range<Int64>, groupsByHost: Bool, _ request: RouteRequest
+    ) async throws -> TrafficComparison {
+        let reader: TrafficReader = traffic.reader(for: request)
+        let namedMode: HistoryFlowsQuery.Mode? = try request.historyMode
+        let comparison = try await TrafficComparison(
+            query, baseline: baseline, groupsByHost: groupsByHost, modeOfKeys: namedMode ?? query.defaultMode, reader)
+        guard namedMode == nil, comparison.matchesOnlyRepeats else { return comparison }
+        var later: HistoryFlowsQuery = query
+        later.mode = query.modeForLaterMatches
+        request.warn(about: [.busiestLocation])
+        return try await TrafficComparison(
+            later, baseline: baseline, groupsByHost: groupsByHost, modeOfKeys: later.mode, reader)
     }
 
     private func baseline(for interval: Range<Int64>, _ request: RouteRequest) throws

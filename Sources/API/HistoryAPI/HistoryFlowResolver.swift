@@ -37,7 +37,8 @@ package struct HistoryFlowResolver: Sendable {
             Route.Parameter("fs", "Separator of the key's components (default: a comma).", example: ","),
             Route.Parameter(
                 "aggMode",
-                "max (default), dedup, min, sum, avg, edge, core, agent, or ports for a row per data source.",
+                "dedup, direction, sum, max, min, avg, edge, core, agent, or ports for a row per data source "
+                    + "(default: the one that counts each packet once in each row).",
                 example: "sum"),
             Route.Parameter("dataSource", "Only this data source of the agents.", example: "1", allowsEmpty: false),
             Route.Parameter(
@@ -47,8 +48,10 @@ package struct HistoryFlowResolver: Sendable {
             .endpoint,
         ] + PortParameters.all + HistoryParameters.interval + [HistoryParameters.step, HistoryParameters.exact]
 
+    /// - Parameter defaultMode: for a request without `aggMode`.
     func query(
-        of request: RouteRequest, hasPoints: Bool, mode: HistoryFlowsQuery.Mode = .max,
+        of request: RouteRequest, hasPoints: Bool,
+        defaultMode: (HistoryFlowsQuery) -> HistoryFlowsQuery.Mode = \.defaultMode,
         value: String? = nil, parameters: [Route.Parameter] = Self.parameters,
         selectingDuring selected: Range<Int64>? = nil
     )
@@ -62,14 +65,7 @@ package struct HistoryFlowResolver: Sendable {
                 .agents(
                     during: selected ?? interval, selectsByLabels: endpointFilter == nil),
             interval: interval)
-        query.mode = mode
-        if let text = request.text("aggMode") {
-            guard let mode = HistoryFlowsQuery.Mode(rawValue: text.lowercased()) else {
-                let known = HistoryFlowsQuery.Mode.allCases.map(\.rawValue).joined(separator: ", ")
-                throw HTTPProblem.invalidParameter("aggMode", "aggMode=\(text): expected one of \(known)")
-            }
-            query.mode = mode
-        }
+        query.mode = try request.historyMode ?? defaultMode(query)
         if let (selection, endpoint) = endpointFilter {
             query = try await readingHistory {
                 try await traffic.reader(for: request).restricting(query, to: endpoint, of: selection)

@@ -38,7 +38,8 @@ package struct HistoryFlowRoutes: Sendable {
 
 
     private static let overlap = Route.Parameter(
-        "overlap", "With `dedup`, false counts a packet only in the row of the value that it has first (default true).",
+        "overlap",
+        "With `dedup` or without `aggMode`, false counts a packet only in its first row (default true).",
         example: "true")
     private static let parameters: [Route.Parameter] = HistoryFlowResolver.parameters + [overlap, .layout, .bom]
 
@@ -54,9 +55,10 @@ package struct HistoryFlowRoutes: Sendable {
                 confidence interval. `other` sums the remaining flows. `oneIn` is the coarsest downsampling used. \
                 `lostShare` estimates the traffic that the samples lack, and `agentGaps` lists agents that stopped. \
                 `truncated` is true if \
-                there were too many keys to rank them all. With `aggMode=dedup`, which counts each packet once, \
+                there were too many keys to rank them all. `aggMode` and the header `Weir-Agg-Mode` name the mode \
+                that was used. With `dedup`, which counts each packet once, \
                 `range` has the bounds of each total and of their sum, apart from the sampling error. \
-                A packet whose VLAN, tunnel or port label changes on the way counts in each of those rows. \
+                A packet counts in the row of each switch, port, VLAN, tunnel or port label that it passes. \
                 `rowsOverlap` is then true, and `whole`, in the form of `other`, has each packet once. \
                 `basedOn` lists `samples` and `summaries` as far as they were read, and `resolution` is the longest \
                 period of those summaries. If nothing is found in incomplete data, the `total` of `other` is null, \
@@ -73,7 +75,7 @@ package struct HistoryFlowRoutes: Sendable {
             request.warnAboutUnreadData(in: found.result.gaps)
             return .json(indent: indent) { json in
                 json.object { $0.members(of: found.result, whole: found.whole, query) }
-            }.stating(found.result.uncertainty)
+            }.stating(found.result.uncertainty).stating(mode: query.mode)
         }
         let files: [Route] = TableType.files.map { type in
             Route(
@@ -104,9 +106,13 @@ package struct HistoryFlowRoutes: Sendable {
         if result.sources.hasSummaries {
             request.warn(about: [.summaries(period: result.sources.periodText)])
         }
+        // The other formats have the sum of the remaining flows.
+        if !wantsRows, try request.count == nil, result.other?.samples ?? 0 > 0 {
+            request.warn(aboutDefaultCount: query.count, of: "flows")
+        }
         let rows: FlowRows? = wantsRows ? await FlowRows(result, query, names: names) : nil
         let table: TableWriter = rows?.table(as: format) ?? table(result, query, as: format)
-        return try table.response(to: request, name: "flows").stating(result.uncertainty)
+        return try table.response(to: request, name: "flows").stating(result.uncertainty).stating(mode: query.mode)
     }
 
     private func flows(_ request: RouteRequest, hasPoints: Bool) async throws -> (
@@ -123,12 +129,16 @@ package struct HistoryFlowRoutes: Sendable {
             query.refreshableWithDefinitions = traffic.definitions().version
         }
         let mayOverlap: Bool = try request.text(Self.overlap.name) == nil || request.isSet(Self.overlap.name)
+        let reader: TrafficReader = traffic.reader(for: request)
         func run(_ query: HistoryFlowsQuery) async throws -> TrafficResult {
             try await readingHistory {
-                try await traffic.reader(for: request).flowsSeparatingHosts(query, separatesRows: mayOverlap)
+                try request.historyMode == nil
+                    ? try await reader.flowsInDefaultMode(query, separatesRows: mayOverlap)
+                    : try await reader.flowsSeparatingHosts(query, separatesRows: mayOverlap)
             }
         }
         var found: TrafficResult = try await run(query)
+        query.mode = found.mode
         request.warn(about: found.caveats)
         request.warn(about: statistic?.apply(to: &found.result) ?? [])
         if statistic != nil, try request.wantsRows { found.result.replaceStepsByTotals() }
@@ -178,6 +188,7 @@ extension JSONWriter {
     fileprivate mutating func members(of result: HistoryFlows, whole: HistoryFlows?, _ query: HistoryFlowsQuery) {
         members(interval: query.interval)
         member("step", (result.step ?? 0) / 1_000_000)
+        member("aggMode", query.mode.rawValue)
         member("basedOn") { $0.value(result.sources.json) }
         member("resolution", result.sources.resolution / 1_000_000)
         member("oneIn", result.oneIn)

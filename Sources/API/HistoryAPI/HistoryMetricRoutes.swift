@@ -133,6 +133,10 @@ package struct HistoryMetricRoutes: Sendable {
                     ["resolutionMs": Int(result.resolution / 1_000_000)])
             }
             request.warn(about: await traffic.reader(for: request).caveats(of: query, giving: result))
+            let portCounts: [Int] = Dictionary(grouping: result.series, by: \.term).values.map(\.count)
+            if try request.count == nil, portCounts.contains(query.count) {
+                request.warn(aboutDefaultCount: query.count, of: "ports per metric")
+            }
             // The series in Prometheus cannot be filtered in the same way.
             guard query.filter == .none else { return (query, result) }
             await prometheusHistory?.complete(

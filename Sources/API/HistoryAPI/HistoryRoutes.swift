@@ -7,6 +7,7 @@ package import HTTPRouter
 internal import JSON
 internal import QueryDistribution
 internal import QueryScope
+internal import ResponseCodes
 package import TrafficQueries
 
 package struct HistoryRoutes: Sendable {
@@ -72,6 +73,12 @@ extension RouteRequest {
     /// Stored data that was not read deserves a warning in every format.
     func warnAboutUnreadData(in gaps: [HistoryGap]) {
         if let reason = gaps.compactMap(\.reason).last { warn(about: [.unreadData(reason: "\(reason)")]) }
+    }
+
+    /// For a list that has no row for the rest.
+    func warn(aboutDefaultCount count: Int, of rows: String) {
+        let text: String = "the list is limited to \(count) \(rows), because the request has no n"
+        warnings.add(.listTruncated, text, ["limit": count])
     }
 
     /// For formats that cannot say it themselves.

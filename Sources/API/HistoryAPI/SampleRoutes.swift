@@ -23,7 +23,10 @@ package struct SampleRoutes: Sendable {
         HistoryFlowResolver.parameters.filter {
             !["value", "fs", "aggMode", "basedOn", "n", "step", "exact"].contains($0.name)
         }
-        + [Route.Parameter("aggMode", "sum (default), or dedup for only the samples that count.", example: "sum")]
+        + [
+            Route.Parameter(
+                "aggMode", "dedup (default) for each packet once, or sum for the samples of every hop.", example: "sum")
+        ]
 
     package var routes: [Route] {
         [TableFormat.csv, .json].map { format in
@@ -31,8 +34,9 @@ package struct SampleRoutes: Sendable {
                 .get, "/history/samples/{agents}/\(format.fileExtension)", needs: .read, group: HistoryParameters.group,
                 summary: "Export the samples of a past interval as \(format.fileExtension.uppercased())",
                 details: """
-                    One row per retained sample that has all `keys`, only roughly in order of time. `bytes` and \
-                    `frames` are scaled by all sampling. `Warning` headers report gaps. An export that fails ends \
+                    One row per retained sample that counts and has all `keys`, only roughly in order of time. \
+                    `bytes` and `frames` are scaled by all sampling. The header `Weir-Agg-Mode` names the mode. \
+                    `Warning` headers report gaps. An export that fails ends \
                     with a malformed line, and its transfer is aborted.
                     """,
                 pathParameters: [.agents], queryParameters: Self.parameters, takesFilters: true,
@@ -46,7 +50,8 @@ package struct SampleRoutes: Sendable {
         -> HTTPResponse
     {
         var query = try await flowQueries.query(
-            of: request, hasPoints: false, mode: .sum, value: "bytes", parameters: Self.parameters)
+            of: request, hasPoints: false, defaultMode: { $0.definition.dropped ? .sum : .dedup }, value: "bytes",
+            parameters: Self.parameters)
         guard query.mode == .sum || query.mode == .dedup else {
             throw HTTPProblem.invalidParameter(
                 "aggMode", "aggMode=\(query.mode.rawValue): samples are exported with sum or dedup")
@@ -55,7 +60,8 @@ package struct SampleRoutes: Sendable {
         query.definition.keys.removeAll(where: SampleKey.agent.isWritten)
         let (leading, trailing) = (["time", "agent"], ["bytes", "frames"])
         let columns = leading + KeyColumnNames.of(query.definition.keys, besides: leading + trailing) + trailing
-        let (export, total) = try await traffic.reader(for: request).samples(of: query, as: format, columns: columns)
+        let (export, total) = try await traffic.reader(for: request).samples(
+            of: query, as: format, columns: columns, mayIncludeRepeats: request.historyMode == nil)
         request.warn(about: total.caveats)
         request.warn(gaps: total.result.gaps, oneIn: total.result.oneIn)
         let body = ExportBody(export, start: format.header(of: columns) + (try await export.next() ?? []))
@@ -65,6 +71,7 @@ package struct SampleRoutes: Sendable {
             "cache-control": "no-cache, no-store", "content-disposition": "attachment; filename=\"\(file)\"",
         ]
         return HTTPResponse(status: 200, headers: headers, body: .stream(HTTPBodyStream { try await body.next() }))
+            .stating(mode: total.mode)
     }
 }
 

@@ -40,7 +40,8 @@ package struct LeaderForwarding: Sendable {
         let joinsFacts =
             route.hasPrefix("/history/") && !route.hasPrefix("/history/capture/")
             && Self.factWords.contains { target.contains($0) }
-        let isLeaderPreferred = query.contains("aggmode=dedup") || joinsFacts || usesMatch || listsAggregates
+        let usesCountingRules: Bool = Self.mayUseCountingRules(route, query: query)
+        let isLeaderPreferred = usesCountingRules || joinsFacts || usesMatch || listsAggregates
         guard isLeaderRequired || isLeaderPreferred, await node?.leader == nil else { return nil }
         var client = await node?.leaderClient
         if client == nil, Self.isMonitoring(route, method: request.method) {
@@ -87,6 +88,13 @@ package struct LeaderForwarding: Sendable {
 
     private static func isEmergencyStop(_ path: String, method: String) -> Bool {
         method == "DELETE" && ["/protection/mitigations/json", "/protection/measures/json"].contains(path)
+    }
+
+    /// - Parameter query: in lower case.
+    private static func mayUseCountingRules(_ route: String, query: String) -> Bool {
+        if query.contains("aggmode=dedup") || query.contains("aggmode=direction") { return true }
+        let namesMode: Bool = query.split(separator: "&").contains { $0.hasPrefix("aggmode=") && $0 != "aggmode=" }
+        return !namesMode && ["/history/flows/", "/history/samples/"].contains(where: route.hasPrefix)
     }
 
     /// A request that reads dated facts or names has one of these in its URL.

@@ -23,7 +23,7 @@ def test_same_as_one_process(directory):
     options = ["--define", directory / "define.json", "--http-hostname", "127.0.0.1"]
     queries = [
         f"flows/ALL/json?keys=ipsource,ipdestination&aggMode={mode}"
-        for mode in ["max", "min", "sum", "avg", "edge", "core", "agent", "ports"]
+        for mode in ["max", "min", "sum", "avg", "edge", "core", "agent", "ports", "direction"]
     ]
     queries += [
         f"flows/ALL/json?keys=group:ipsource:racks&aggMode=sum&value={value}"

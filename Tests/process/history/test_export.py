@@ -22,7 +22,7 @@ from weirtest.switches import replayed
 
 PYTHON = pathlib.Path(CACHE, "analysis/bin/python")
 # With so long a text, few samples fill a page.
-WIDE = f"keys=null:vlan:{'x' * 900}&{between(0, 200)}"
+WIDE = f"keys=null:vlan:{'x' * 900}&aggMode=sum&{between(0, 200)}"
 
 
 @pytest.fixture
@@ -52,9 +52,9 @@ def sums(table, keys, column):
 def test_samples_add_up(fabric):
     for keys, others in [
         ("source,destination,transport,service", "aggMode=sum"),
-        ("source", "aggMode=dedup"),
+        ("source", ""),
         ("agent,ipsource,tcpdestinationport", "aggMode=sum&match=tcp&ifname=swp1"),
-        ("reason", "aggMode=sum&dropped=true"),
+        ("reason", "dropped=true"),
     ]:
         for value, extension in ("bytes", "csv"), ("frames", "ndjson"):
             expected = totals(fabric, f"keys={keys}&{others}&value={value}&n=10000&exact=true")
@@ -125,7 +125,7 @@ def test_grafana_requests(fabric):
     fabric.ask("/label/a/json", "PUT", body='{"name": "leaf([12])", "labels": {"site": "R&D", "rack": "$1"}}')
     equal("sites", run(site["query"]["infinityQuery"]), [{"value": "R&D"}])
     check("labels", {"name": "rack"} in run(label["query"]["infinityQuery"]))
-    samples = rows(fabric, "/history/samples/ALL/ndjson?keys=label:agent:rack,service")
+    samples = rows(fabric, "/history/samples/ALL/ndjson?keys=label:agent:rack,service&aggMode=sum")
     equal("labels are text", {row["label:agent:rack"] for row in samples}, {"1", "2"})
     check("ports are numbers", not any(isinstance(row["service"], str) for row in samples))
     for value in "R&D", site["allValue"]:

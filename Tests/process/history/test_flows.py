@@ -284,7 +284,7 @@ def test_requests(directory):
         )
         equal("which is listed", result["gaps"], [{"from": START - 2000, "to": START, "missingShards": 1, "shards": 1}])
         equal("the error of 800 samples", result["flows"][0]["error"], math.ceil(1960 * math.sqrt(0.999 / 800)) / 1000)
-        rows = list(csv.reader(server.get("/history/flows/ALL/csv?keys=user&value=hits").text.splitlines()))
+        rows = list(csv.reader(server.get("/history/flows/ALL/csv?keys=user&value=hits&aggMode=max").text.splitlines()))
         equal(
             "CSV escapes formulas",
             [row[:2] + row[5:] for row in rows],

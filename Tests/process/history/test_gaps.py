@@ -219,7 +219,16 @@ def test_workers_that_stopped_at_different_times(directory):
         equal("a sum over agents is unknown then", flow["points"][:2] + flow["points"][3:], [12_000, 12_000, None])
         check("its rate is that of the complete time", abs(flow["rate"] / 12_000 - 1) < 0.02, flow)
         check("its total has all samples", flow["total"] > 12_000 * 90, flow)
-        flows = query("flows/ALL/json?value=frames&keys=agent&n=12")["flows"]
+        interval = f"from={START + 20_000}&to={START + 180_000}"
+        for path in (
+            "flows/ALL/json?",
+            "flows/ALL/json?aggMode=max",
+            "flows/ALL/csv?aggMode=sum",
+            "metric/ALL/ifinoctets/json?",
+        ):
+            headers = cluster.front.get(f"/history/{path}&{interval}").headers
+            check(f"{path} has a warning", "missing_shards" in str(headers), headers)
+        flows = query("flows/ALL/json?value=frames&keys=agent&aggMode=max&n=12")["flows"]
         equal("the flows of one port depend only on its shard", {flow["points"][3] for flow in flows}, {1000, None})
         check("and so do their rates", all(abs(flow["rate"] / 1000 - 1) < 0.02 for flow in flows), flows)
         equal(

@@ -12,6 +12,8 @@ from weirtest.laws.trial import Trial
 
 # The others need a fault in the network, a browser, or a path that is known completely.
 CHECKED_LAWS = {"parts", "repeat", "sum", "row=filter", "subset", "service", "peak", "counters", "ceiling", "scope"}
+# Matches where the parameters of a flow query begin.
+WITHOUT_MODE = r"(?<=/history/flows/ALL/json\?)(?!.*aggMode=)"
 
 
 class Faulty(Rest):
@@ -38,6 +40,8 @@ def test_server_and_cluster(directory, seed):
     with server_trial(capture) as single, cluster_trial(capture, single) as cluster:
         check_laws(single)
         obeys("one server", single, CHECKED_LAWS)
+        # The single server has chosen the mode itself.
+        cluster.mode = "dedup"
         intervals.check_cluster(cluster, single, is_exact=True)
         check_laws(cluster)
         obeys("a cluster", cluster, CHECKED_LAWS | {"cluster"})
@@ -63,13 +67,13 @@ def test_an_exit_without_samples_is_not_idle(directory):
 def test_planted_faults():
     with server_trial(input_file("sites/evpn.pcap")) as correct:
         ports = counters.Ports(correct)
-        every_hop = "aggMode=dedup", "aggMode=sum"
-        every_hop_with_keys = "aggMode=dedup(?=.*keys=)", "aggMode=sum"
+        every_hop = WITHOUT_MODE, "aggMode=sum&"
+        every_hop_with_keys = f"{WITHOUT_MODE}(?=.*keys=)", "aggMode=sum&"
         faults = [
             ("ceiling", every_hop, lambda trial: counters.check_ceiling(trial, ports)),
             ("subset", every_hop_with_keys, rows.check_subsets),
             ("sum", every_hop_with_keys, rows.check_rows),
-            ("cluster", ("aggMode=dedup", "aggMode=max"), lambda trial: intervals.check_cluster(trial, correct)),
+            ("cluster", (WITHOUT_MODE, "aggMode=max&"), lambda trial: intervals.check_cluster(trial, correct)),
             ("peak", (r'"max": ?[\d.e+]+', '"max":1'), peaks.check_peaks),
             ("scope", every_hop, lambda trial: scopes.check_scopes(trial, ports)),
         ]

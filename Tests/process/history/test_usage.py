@@ -24,21 +24,29 @@ def polls():
         yield HOUR + 300 * slot, "10.0.0.1", datagram("10.0.0.1", slot + 1, *samples, uptime=300_000 * slot + 1)
 
 
-@pytest.mark.parametrize("count", [100, 101])
-def test_the_default_number_of_rows(directory, count):
+def test_all_ports_by_default(directory):
+    count = 150
+
     def poll(number):
         records = {port: generic_interface(port, in_octets=10**6 * number) for port in range(1, count + 1)}
         samples = [counters_sample(number, 0, port, record) for port, record in records.items()]
         return 60 * number, "10.0.0.1", datagram("10.0.0.1", number, *samples, uptime=60_000 * number)
 
     with replayed(capture(directory / "a.pcap", map(poll, range(1, 12)))) as server:
-        for query, is_cut in {"": count > 100, "n=5": False}.items():
-            headers = server.get(f"/history/usage/ALL/csv?{query}").headers
-            equal(f"a warning with '{query}'", "only the first" in str(headers), is_cut)
+        for query, rows in {"": count, "step=5m": count, "n=5": 5}.items():
+            response = server.get(f"/history/usage/ALL/json?{query}")
+            is_cut = "list_truncated" in str(response.headers)
+            equal(f"the rows with '{query}'", (len(response.json["rows"]), is_cut), (rows, False))
+        response = server.get("/history/usage/ALL/json?from=-1000h&step=1h")
+        check("the limit of points has a warning", "list_truncated" in str(response.headers), response.headers)
+        for query, is_cut in {"": True, "n=5": False}.items():
+            headers = server.get(f"/history/metric/ALL/ifinoctets/csv?{query}").headers
+            equal(f"a ranking with '{query}' has a warning", "list_truncated" in str(headers), is_cut)
 
 
-@pytest.mark.parametrize("count", [100, 101])
-def test_the_default_number_of_bills(directory, count):
+def test_all_bills_by_default(directory):
+    count = 150
+
     def poll(number, switch):
         agent = f"10.0.0.{switch + 1}"
         port = counters_sample(number, 0, 1, generic_interface(1, in_octets=10**6 * number))
@@ -49,8 +57,9 @@ def test_the_default_number_of_bills(directory, count):
     with replayed(capture(directory / "a.pcap", datagrams)) as server:
         server.ask("/label/customers/json", "PUT", body='{"name": "(.+)", "labels": {"customer": "$1"}}')
         path = "/history/usage/ALL/json?groupBy=label.customer"
-        wait_equal("the bills", lambda: len(server.json(f"{path}&n=200")["rows"]), count)
-        equal("a warning", "only the first" in str(server.get(path).headers), count > 100)
+        wait_equal("the bills", lambda: len(server.json(path)["rows"]), count)
+        equal("as CSV", len(server.get(path.replace("json", "csv")).text.splitlines()), 1 + count)
+        equal("the largest", len(server.json(f"{path}&n=5")["rows"]), 5)
 
 
 def test_usage(directory):

@@ -41,16 +41,16 @@ DIRECTIONS = {
 
 # Filters, the aggregation mode of sources with each, and whether the addresses of a host are then one row.
 FILTERS = {
-    "sourceworkload != -": ["dedup", True],
-    'sourceworkload~"(shop|acme)/.*"&"or:vxlanvni:genevevni"=1': ["dedup", True],
-    "!(ipsource=10.1.1.1|inputifindex=1)": ["max", True],
-    r"sourceworkload='a\'b'&inputifindex=1&sourceworkload!='c'": ["max", True],
-    r"sourceworkload=a\)&ipsource=10.1.1.1": ["dedup", False],
-    "!((ip6source=fd00::1))": ["dedup", True],
-    "ipsource!=10.1.1.1": ["dedup", True],
-    "ip6source!=null&!(ipsource=10.1.1.1)": ["dedup", False],
-    "!(tcpsourceport=22)&ipsource=10.1.1.1": ["dedup", False],
-    "!(ipsource!=10.1.1.1)": ["dedup", False],
+    "sourceworkload != -": True,
+    'sourceworkload~"(shop|acme)/.*"&"or:vxlanvni:genevevni"=1': True,
+    "!(ipsource=10.1.1.1|inputifindex=1)": True,
+    r"sourceworkload='a\'b'&inputifindex=1&sourceworkload!='c'": True,
+    r"sourceworkload=a\)&ipsource=10.1.1.1": False,
+    "!((ip6source=fd00::1))": True,
+    "ipsource!=10.1.1.1": True,
+    "ip6source!=null&!(ipsource=10.1.1.1)": False,
+    "!(tcpsourceport=22)&ipsource=10.1.1.1": False,
+    "!(ipsource!=10.1.1.1)": False,
 }
 
 pytestmark = pytest.mark.timeout(240)
@@ -136,9 +136,8 @@ def a_typed_filter(console: Console) -> None:
         filters = f"import('./data/directions.js').then(module => module.bothDirections({json.dumps(text)}, []))"
         equal(f"the directions of {text}", console.page.value(filters), expected)
     for text, expected in FILTERS.items():
-        outcome = f"""import('./data/flows.js').then(({{modeOf, isGroupable}}, filter = {json.dumps(text)}) =>
-            [modeOf({{keys: ['source'], filter}}), isGroupable('source', filter)])"""
-        equal(f"the query for {text}", console.page.value(outcome), expected)
+        outcome = f"""import('./data/flows.js').then(module => module.isGroupable('source', {json.dumps(text)}))"""
+        equal(f"hosts are grouped for {text}", console.page.value(outcome), expected)
 
 
 def a_vni(console: Console) -> None:
@@ -215,16 +214,20 @@ def dimensions_and_rows(console: Console) -> None:
 # Neither may change the aggregation mode.
 SELECT_EACH_DIMENSION = """(async () => {
     const modules = ['dimensions', 'flows', 'selections'].map(name => import(`./data/${name}.js`));
-    const [{dimensions}, {modeOf, topFlows}, {selectionFilter}] = await Promise.all(modules);
+    const [{dimensions}, {topFlows}, {selectionFilter}] = await Promise.all(modules);
     const outcomes = {};
     for (const {key, title} of dimensions) {
-        const values = async filter => (await topFlows({keys: [key], filter, hasOneStep: true}, AbortSignal.any([])))
-            .flows.map(flow => flow.key);
+        const modes = new Set();
+        const values = async filter => {
+            const {flows, mode} = await topFlows({keys: [key], filter, hasOneStep: true}, AbortSignal.any([]));
+            modes.add(mode);
+            return flows.map(flow => flow.key);
+        };
         const [first] = await values('');
         if (first === undefined) continue;
         const [kept, excluded] = [false, true].map(isExcluded => selectionFilter([{values: {[key]: first}, isExcluded}]));
         outcomes[title] = String(await values(kept)) === first && !(await values(excluded)).includes(first)
-            && [kept, excluded].every(filter => modeOf({keys: [key], filter}) === modeOf({keys: [key]}));
+            && modes.size === 1;
     }
     return outcomes;
 })()"""

@@ -260,7 +260,7 @@ def test_tunneled_and_outgoing_attacks(browser: Browser, directory: pathlib.Path
 
 
 def ntp_samples(server: Server) -> int:
-    flows = server.json("/history/flows/ALL/json?from=-5m&filter=udpsourceport=123")["flows"]
+    flows = server.json("/history/flows/ALL/json?from=-5m&filter=udpsourceport=123&aggMode=max")["flows"]
     return sum(flow["samples"] for flow in flows)
 
 

@@ -43,14 +43,11 @@ def test_totals(browser, directory):
             note,
         )
 
-        for query, reason in [
-            ("keys=agent", "path"),
-            ("keys=source&filter=inputifindex=49", "path"),
-            ("keys=source&unit=avg:bytes", "path"),
-        ]:
-            _, note = explore(console, f"{query}&agents={net.agents_of('vxlan')}")
-            check(f"{query}: the busiest port", "busiest port" in note and reason in note, note)
-        for condition in "src 10.0.0.1", "tunnelsource != 10.0.0.9", "sourceworkload!=shop":
+        _, note = explore(console, f"keys=agent&agents={net.agents_of('vxlan')}")
+        check("a packet counts at each switch", "rows overlap" in note and "busiest port" not in note, note)
+        _, note = explore(console, f"keys=source&unit=avg:bytes&agents={net.agents_of('vxlan')}")
+        check("an average is that of all packets", "busiest port" not in note, note)
+        for condition in "src 10.0.0.1", "tunnelsource != 10.0.0.9", "sourceworkload!=shop", "inputifindex=49":
             _, note = explore(console, f"keys=source&filter={condition}&agents={net.agents_of('vxlan')}")
             check(f"{condition}: a packet counts where it is first sampled", "busiest port" not in note, note)
         equal("no errors in the browser", console.page.console, [])

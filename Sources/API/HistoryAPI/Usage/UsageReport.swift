@@ -32,7 +32,7 @@ struct UsageReport {
     static let completeCoverage = 0.98
     private static let figures: [UsageQuery.Ranking] = [.bytes, .mean, .p95, .peak, .utilization, .growth]
 
-    /// - Parameter count: the number of rows.
+    /// - Parameter count: the number of groups.
     init(
         _ result: PortUsage, _ selection: UsageSelection, count: Int, assignedNames: AssignedNameTable,
         currentName: (IPAddress) -> String?

@@ -10,6 +10,7 @@ internal import JSON
 internal import Labels
 internal import Monitors
 internal import QueryDistribution
+internal import QueryScope
 internal import ResponseCodes
 package import TrafficQueries
 internal import Transport
@@ -29,7 +30,7 @@ package struct UsageRoutes: Sendable {
     private static let parameters: [Route.Parameter] = declaredParameters.map(\.refusingEmpty)
     private static let declaredParameters: [Route.Parameter] =
         [
-            Route.Parameter("n", "Number of ports (default 100, and 10,000 with `part`).", example: "10"),
+            Route.Parameter("n", "Number of rows (default: all, up to 10,000 ports).", example: "10"),
             Route.Parameter(
                 "sort",
                 "Ports with the largest `p95` (default), `mean`, `peak`, `bytes`, `utilization` or `growth` first.",
@@ -96,7 +97,7 @@ package struct UsageRoutes: Sendable {
         let table = resolver.labels.latestTable
         let assignedNames: AssignedNameTable = traffic.definitions().assignedNames
         let report = UsageReport(
-            result, selection, count: unlabeled.count, assignedNames: assignedNames,
+            result, selection, count: try request.count ?? .max, assignedNames: assignedNames,
             currentName: { table?.devices[$0]?.name })
         request.warn(about: await traffic.reader(for: request).caveats(of: selection.query))
         warn(about: report, in: request)
@@ -104,7 +105,7 @@ package struct UsageRoutes: Sendable {
         if try request.count == nil, report.omitsRows, unlabeled.count < UsageQuery.countMax {
             request.warnings.add(
                 .listTruncated,
-                "only the first \(unlabeled.count) rows are listed by default; raise n to see any others",
+                "only \(unlabeled.count) ports are listed with so many steps; request all in parts, as with part=1/8",
                 ["limit": unlabeled.count])
         }
         return report
@@ -126,10 +127,9 @@ package struct UsageRoutes: Sendable {
                     "part", "part cannot be combined with sum or groupBy, whose sums need all agents")
             }
             query.agents = try resolver.restrict(query.agents, toPart: part)
-            query.count = UsageQuery.countMax
         }
-        query.count = try request.count ?? query.count
         if request.text("step") != nil { query.step = try request.step(for: interval, seriesCount: 1) }
+        query.count = try request.count ?? Self.defaultCount(of: query)
         if let text = request.text("sort") {
             guard let ranking = UsageQuery.Ranking(rawValue: text) else {
                 throw HTTPProblem.invalidParameter(
@@ -142,6 +142,13 @@ package struct UsageRoutes: Sendable {
         )
         .filter(of: query.agents)
         return query
+    }
+
+    /// As many ports as a response can have. A part must be complete, so there too many steps are an error.
+    private static func defaultCount(of query: UsageQuery) -> Int {
+        guard let step = query.step, step > 0, query.agents.restriction.part == nil else { return UsageQuery.countMax }
+        let stepCount: Int = (query.interval.count - 1) / Int(step) + 1
+        return min(max(1, UsageQuery.pointsMax / stepCount), UsageQuery.countMax)
     }
 
     private func warn(about report: UsageReport, in request: RouteRequest) {

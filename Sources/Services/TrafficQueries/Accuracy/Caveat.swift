@@ -23,6 +23,8 @@ package enum Caveat: Sendable {
     case selectedByVolume
     case flowsWithoutRates
     case onlyRepeats
+    /// The default mode has replaced `dedup`, which would miss the packets.
+    case busiestLocation
     case downsampledCounts
     case missingPayload
     case unknownRoles
@@ -86,7 +88,10 @@ package enum Caveat: Sendable {
         case .selectedByVolume:
             "flows were selected by their volume, so one with a larger value may be missing; increase n"
         case .flowsWithoutRates: "flows without the rate of any step are left out; use a shorter step"
-        case .onlyRepeats: "samples match only after the port at which their packets count; use aggMode=max"
+        case .onlyRepeats: "samples match only after the port at which their packets count"
+        case .busiestLocation:
+            "values may be too low: packets match only after the port at which they count, "
+                + "so each flow is measured where it is largest"
         case .downsampledCounts: "counts of distinct values may be too low: the samples are downsampled; see oneIn"
         case .missingPayload:
             "the query reads packet payload, which the history lacks in some gaps; see payloadTiers in /history/json"
@@ -164,7 +169,7 @@ extension HistoryFlows {
 
     func caveats(for query: HistoryFlowsQuery) -> [Caveat] {
         var found = recordingCaveats
-        if range != nil, lacksShards { found.append(.missingShards) }
+        if lacksShards { found.append(.missingShards) }
         found += unsampled.map(Caveat.unsampled)
         if sources.hasSummaries, query.isStepFixed, !query.hasSteps(resolvedBy: sources.resolution) {
             found.append(.coarseSteps(period: sources.periodText))

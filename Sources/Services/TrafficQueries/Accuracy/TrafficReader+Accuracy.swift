@@ -82,7 +82,7 @@ extension TrafficReader {
 
     /// Uses the LAGs that exist now.
     package func caveats(of query: HistoryMetricsQuery, giving result: HistoryMetrics) async -> [Caveat] {
-        var found: [Caveat] = []
+        var found: [Caveat] = result.lacksShards(in: query.interval) ? [.missingShards] : []
         let aggregates = query.terms.contains { $0.aggregation != nil }
         if aggregates, let cause = result.agentGaps.text() { found.append(.missingPorts(cause: cause)) }
         guard query.terms.contains(where: { $0.aggregation == .sum && $0.ifIndex == nil }) else { return found }

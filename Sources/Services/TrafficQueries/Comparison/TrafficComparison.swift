@@ -32,9 +32,11 @@ package struct TrafficComparison {
     /// Gaps of up to one part in so many of an interval are negligible.
     private static let negligibleGapParts = 200
 
-    package init(_ query: HistoryFlowsQuery, baseline: Range<Int64>, groupsByHost: Bool, _ traffic: TrafficReader)
-        async throws
-    {
+    /// - Parameter modeOfKeys: for the dimension of the query's own keys.
+    package init(
+        _ query: HistoryFlowsQuery, baseline: Range<Int64>, groupsByHost: Bool, modeOfKeys: HistoryFlowsQuery.Mode,
+        _ traffic: TrafficReader
+    ) async throws {
         // The lists of a selected host must not be those of its guests, or they would lack its own tunnels.
         let selectsHosts = query.definition.sampleFilter?.selectsHosts ?? false
         let level: EndKey.Level = selectsHosts ? .host : .inner
@@ -42,7 +44,11 @@ package struct TrafficComparison {
             .filter { $0 != .keys || !query.definition.keys.isEmpty }
             .filter { $0 != .tunnels || !selectsHosts }
         func variants(of query: HistoryFlowsQuery) -> [HistoryFlowsQuery] {
-            all.map { $0.applied(to: query, groupsByHost: groupsByHost, at: level) }
+            all.map { dimension in
+                var variant: HistoryFlowsQuery = dimension.applied(to: query, groupsByHost: groupsByHost, at: level)
+                if dimension == .keys { variant.mode = modeOfKeys }
+                return variant
+            }
         }
         var both = query
         both.interval =
@@ -77,6 +83,12 @@ package struct TrafficComparison {
     }
 
     package var total: RateComparison.Change? { dimensions.first?.rates.total }
+
+    /// Whether samples match, but in neither interval at the port where their packets count.
+    package var matchesOnlyRepeats: Bool {
+        let results: [HistoryFlows] = [before.result, during.result]
+        return results.contains(where: \.matchesOnlyRepeats) && results.allSatisfy(\.flows.isEmpty)
+    }
 
     /// The comparison is complete if there are none.
     package func warnings(naming name: (IPAddress) -> String) -> [ResponseWarning] {

@@ -108,7 +108,7 @@ extension HistoryFlows {
         return sum
     }
 
-    fileprivate func addsUpToMore(than whole: HistoryFlows) -> Bool {
+    func addsUpToMore(than whole: HistoryFlows) -> Bool {
         guard let sum, let once = whole.sum else { return false }
         return sum.total > (1 + CountingRules.resolution) * once.total
     }

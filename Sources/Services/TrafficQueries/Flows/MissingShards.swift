@@ -11,6 +11,12 @@ extension [HistoryGap] {
     }
 }
 
+extension HistoryMetrics {
+    func lacksShards(in interval: Range<Int64>) -> Bool {
+        gaps.partialSeconds > CountingRules.resolution * Double(interval.count) / 1e9
+    }
+}
+
 extension HistoryFlows {
     /// A brief gap is within the resolution of every range.
     var lacksShards: Bool { gaps.partialSeconds > CountingRules.resolution * seconds }

@@ -21,6 +21,8 @@ package struct TrafficResult: Sendable {
     /// The query with the counting rules and the ports that gave the result.
     fileprivate let counted: HistoryFlowsQuery
 
+    package var mode: HistoryFlowsQuery.Mode { counted.mode }
+
     func adding(_ caveat: Caveat) -> TrafficResult {
         var extended: TrafficResult = self
         extended.caveats.append(caveat)
@@ -46,17 +48,32 @@ extension TrafficReader {
     }
 
     /// The samples behind a query, and their total, which states in advance what they lack.
-    package func samples(of query: HistoryFlowsQuery, as format: TableFormat, columns: [String]) async throws -> (
-        export: SampleExport, total: TrafficResult
-    ) {
+    /// - Parameter mayIncludeRepeats: whether all matching samples are exported if `dedup` counts none of them.
+    package func samples(
+        of query: HistoryFlowsQuery, as format: TableFormat, columns: [String], mayIncludeRepeats: Bool
+    ) async throws -> (export: SampleExport, total: TrafficResult) {
         let baseline = try await history.downsamplingBaseline(for: query)
-        let total = try await downloading.flows(history.endingNow(query), variants: { [$0.totalOfSamples] })[0]
+        var total: TrafficResult = try await totalOfSamples(of: query)
+        if mayIncludeRepeats, total.result.matchesOnlyRepeats {
+            var everyHop: HistoryFlowsQuery = query
+            everyHop.mode = .sum
+            total = try await totalOfSamples(of: everyHop).adding(.repeatedPackets)
+        }
         var counted = total.counted
         counted.definition = query.definition
         counted.definition.traits = try await traits(for: [query.definition], in: query.interval)
         let export = try await history.samples(
             of: counted, total: total.result, since: baseline, as: format, columns: columns)
         return (export, total)
+    }
+
+    private func totalOfSamples(of query: HistoryFlowsQuery) async throws -> TrafficResult {
+        try await downloading.flows(history.endingNow(query)) { counted in
+            var total: HistoryFlowsQuery = counted.totalOfSamples
+            // The keys decide where a packet counts if it gets one of them on the way.
+            if total.definition.keys.isEmpty, counted.mode == .dedup { total.definition = counted.definition.selection }
+            return [total]
+        }[0]
     }
 
     /// Runs several queries in one scan.

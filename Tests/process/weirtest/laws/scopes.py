@@ -83,7 +83,8 @@ class EdgePorts:
         """The ports at which their packets count."""
         if not sources:
             return set()
-        rows = self.trial.flows(keys="agent,inputifindex", n=1000, filter=f"sourceaddress={','.join(sources)}").rows
+        of_sources = f"sourceaddress={','.join(sources)}"
+        rows = self.trial.flows(keys="agent,inputifindex", aggMode="dedup", n=1000, filter=of_sources).rows
         return {(agent, index) for agent, index in (key.split(",") for key in rows)}
 
 

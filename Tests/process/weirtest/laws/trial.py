@@ -46,6 +46,8 @@ class Trial:
     def __init__(self, server: Rest, open_ms: int = 0) -> None:
         """`open_ms` is the time at the end of a live history whose data can still change."""
         self.server = server
+        # The aggMode of flow queries; None leaves the choice to the server.
+        self.mode: str | None = None
         self.checked = collections.Counter[str]()
         self.violations: list[Violation] = []
         history = self.get("/history/json")
@@ -71,7 +73,8 @@ class Trial:
     def flow_response(self, span: Span | None = None, **query: Any) -> Answer:
         """By default the bytes of each packet once, from all samples."""
         span = span or self.span
-        defaults = {"value": "bytes", "aggMode": "dedup", "exact": "true", "n": 20, "step": max(span.length, 1000)}
+        defaults = {"value": "bytes", "exact": "true", "n": 20, "step": max(span.length, 1000)}
+        defaults |= {"aggMode": self.mode} if self.mode else {}
         return self.request(f"/history/flows/ALL/json?{urllib.parse.urlencode(defaults | span.query | query)}")
 
     def flows(self, span: Span | None = None, **query: Any) -> Result:

@@ -10,7 +10,7 @@ import { element, link, notice, render } from './elements.js';
 /** @typedef {import('../data/time-range.js').Interval} Interval */
 /** @typedef {import('../data/api.js').Parameters} Parameters */
 
-const portsMax = 1_000, exportedMax = 10_000, ratesMax = 10_000;
+const portsMax = 1_000, ratesMax = 10_000;
 
 /** @param {Row} row */
 const periodsText = ({ periods = [] }) =>
@@ -58,7 +58,7 @@ export function billedPorts(place, downloads, limit) {
       hasRates
         ? downloadLinks('the five-minute rates', period, { ...selection, step: '5m' })
         : 'Choose a month for its five-minute rates',
-      Boolean(groupBy) && [' · ', downloadLinks('the ports', period, { ...breakdown, n: exportedMax })],
+      Boolean(groupBy) && [' · ', downloadLinks('the ports', period, breakdown)],
       ports.length === portsMax && ` · the table has the largest ${portsMax} ports`,
     );
   };

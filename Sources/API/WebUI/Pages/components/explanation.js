@@ -7,7 +7,7 @@ import { segment } from '../server.js';
 import { isIP } from '../data/addresses.js';
 import { get, unlessMissing } from '../data/api.js';
 import { allOf, innerKey, keyAt, unitOf } from '../data/flow-language.js';
-import { definitionOf, isGroupable, modeOf, symbolOf } from '../data/flows.js';
+import { definitionOf, isGroupable, symbolOf } from '../data/flows.js';
 import { groupedAddresses, hostText, loadHosts, pathEnd } from '../data/hosts.js';
 import { range } from '../data/time-range.js';
 import { pageURL, parameter, pathURL } from '../data/urls.js';
@@ -118,7 +118,7 @@ async function comparison(query, { baseline, total, warnings, dimensions: found 
     (row) => hostText(row.values[0]),
   ], ['services', 'on', serviceText]];
   // Maxima at different ports are no shares of a total.
-  const causes = ['max', 'avg', 'agent'].includes(modeOf(query))
+  const causes = ['max', 'avg', 'agent'].includes(response.aggMode)
     ? []
     : phrases.flatMap(([name, word, text]) =>
       ranked(rowsOf(name)).filter((row) => row.change / total.change > 0.5).slice(0, 1).map(
@@ -163,8 +163,10 @@ function close() {
 /** @param {AbortSignal} signal */
 async function load(signal) {
   if (range.isLive || !parameter('explain')) return close();
-  const { query } = current,
-    parameters = { ...definitionOf({ ...query, keys: [] }), aggMode: modeOf(query), ...range.parameters };
+  const { query } = current;
+  // Without the keys of its ports, `direction` would count a packet at each of them.
+  const aggMode = query.mode === 'direction' ? undefined : query.mode;
+  const parameters = { ...definitionOf({ ...query, keys: [] }), aggMode, ...range.parameters };
   const { from, to } = range.interval, offset = baselineOffset();
   const baseline = { baselineFrom: Math.max(0, from - offset), baselineTo: to - offset };
   const path = `history/compare/${segment(query.agents ?? 'ALL')}/json`;

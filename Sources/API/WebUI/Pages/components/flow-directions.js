@@ -26,7 +26,7 @@ const directions = [
 
 /** Maxima at different ports have no sum. @param {import('../data/flows.js').FlowResult} result */
 function totalText({ mode, flows, totalMean, isLowerBound, query }) {
-  if (!['dedup', 'sum', 'edge'].includes(mode) || flows.length === 0) return '';
+  if (!['dedup', 'direction', 'sum', 'edge'].includes(mode) || flows.length === 0) return '';
   return `; mean ${isLowerBound ? 'at least ' : ''}${scaled(totalMean, symbolOf(query))}`;
 }
 

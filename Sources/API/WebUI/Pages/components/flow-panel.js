@@ -4,7 +4,7 @@
 import { counted, scaled } from '../format.js';
 import { addressText, isIP, withoutSegment } from '../data/addresses.js';
 import { shortKey } from '../data/flow-language.js';
-import { isCount, isGroupable, symbolOf, topFlows, totalPoints, unknownShareMin } from '../data/flows.js';
+import { isCount, isGroupable, isRate, symbolOf, topFlows, totalPoints, unknownShareMin } from '../data/flows.js';
 import { groupedAddresses, hostOf, hostText, loadHosts, namesOf, pathEnd } from '../data/hosts.js';
 import { loadNames } from '../data/names.js';
 import { range } from '../data/time-range.js';
@@ -54,9 +54,8 @@ const errorShownMax = 0.6;
 /** With a larger share of traffic at ports of unknown role, the upper bound of the total is too high to be useful. */
 const boundedShareMax = 0.8;
 const fallbackReasons = {
-  keys: 'the keys, the filter or the value may differ along a packet’s path',
   history: 'counting each packet once needs the history',
-  transit: 'no edge port sampled this traffic',
+  transit: 'the traffic matches only after the ports at which it enters',
 };
 
 /** @param {FlowResult['query']} query @returns {Rate[]} */
@@ -91,11 +90,12 @@ export function aggregationNote(result) {
  * @param {FlowResult} result
  */
 function countingNote(
-  { query, flows, totalMean: total, fallback, isLowerBound, unknownShare = 0, truncated, meanRange },
+  { query, mode, flows, totalMean: total, fallback, isLowerBound, unknownShare = 0, truncated, meanRange },
 ) {
   const format = (/** @type {number} */ rate) => scaled(rate, symbolOf(query));
   if (flows.length === 0) return '';
-  if (fallback) return `Each flow is measured at its busiest port, because ${fallbackReasons[fallback]}.`;
+  const location = mode === 'agent' ? 'switch' : 'port';
+  if (fallback) return `Each flow is measured at its busiest ${location}, because ${fallbackReasons[fallback]}.`;
   if (meanRange) {
     const [low, high] = meanRange.map((bound) => format(bound));
     return `Some packets may count twice, as after NAT. The mean total is between ${low} and ${high}.`;
@@ -168,8 +168,8 @@ export class FlowPanel {
       const charted = this.#isRankedByUser ? flows.slice(0, colourCount) : prominent(flows);
       const part = this.#options.omitsOther?.(result, charted, draw);
       this.#assignColours(charted);
-      // Live counts cannot be combined across ports, so an alert watches each.
-      const mode = isCount(result.query) ? 'max' : result.mode;
+      // The live results of functions cannot be combined across ports, so an alert watches each.
+      const mode = isRate(result.query) ? result.mode : 'max';
       this.#chart?.show(result, [...this.#series(result, keys, part !== undefined), ...overlays], {
         part,
         flows: { ...result.query, mode },

@@ -10,7 +10,6 @@ import {
   keyAt,
   loadTranslation,
   shortKey,
-  shortKeys,
   splitValues,
   translated,
   unitOf,
@@ -48,7 +47,7 @@ import { range as timeRange } from './time-range.js';
  * @typedef {object} Aggregation
  * @property {string} mode the `aggMode` that was used
  * @property {number} [unknownShare] with `dedup`: the share of the traffic at ports of unknown role
- * @property {'keys' | 'history' | 'transit'} [fallback] why the mode is `max` instead of `dedup`
+ * @property {'history' | 'transit'} [fallback] why each flow is measured at only one port or switch
  * @property {number[]} [meanRange] the bounds of the mean total, if the true rates may be much lower
  * @property {boolean} isLowerBound whether the true rates may be much higher
  */
@@ -64,13 +63,6 @@ const separator = '\t';
 const latestLength = 30_000;
 /** A smaller share of traffic at ports of unknown role is less than the usual sampling error. */
 export const unknownShareMin = 0.05;
-/**
- * The keys that an edge port sees as every later port does.
- */
-const endToEndKey =
-  /\b(ip6?(source|destination|protocol|nexthdr|tos|dscp|dscpname)|(tcp|udp|sctp)(source|destination)port|tcpflags|floodkind|icmp6?(type|code)|ibbt\w+|dns\w+)(\.inner)?(?![\w.])/;
-/** These can change on the way. A packet counts once in the row of each value that it has. */
-const countableKey = /^(tunnel|bgp)\w+$|\b(vlan(source|destination)?|(vxlan|geneve)vni|label)\b/;
 
 /** The flow definition of a query. @param {FlowQuery} query */
 export function definitionOf({ keys, filter, unit, dropped, byHost = true, isInner }) {
@@ -99,25 +91,6 @@ export const isCount = (query) => unitOf(query.unit).value.startsWith('count:');
 export const symbolOf = (query) =>
   query?.dropped && query.unit === 'frames' ? 'notifications/s' : unitOf(query?.unit).symbol;
 
-/**
- * The query's aggregation mode. By default each packet is counted once, unless that would hide what the query selects.
- * @param {FlowQuery} query
- */
-export function modeOf(query) {
-  if (query.mode) return query.mode;
-  // A packet is dropped only once, and the history counts a value once however many ports sample it.
-  if (query.dropped || isCount(query)) return 'sum';
-  const { value, filter = '' } = definitionOf(query);
-  const filtered = comparisonsOf(filter).map(({ key }) => key);
-  // A filter on all headers finds a packet with and without its tunnel.
-  const outermost = filtered.map((key) => key.replace(/\.[12]\b/g, '')).map((key, index) =>
-    filtered.includes(key) ? key : filtered[index]
-  );
-  /** @param {string} key */
-  const isCountable = (key) => shortKeys.has(shortKey(key)) || countableKey.test(key) || endToEndKey.test(key);
-  return /^(bytes|frames|bps|fps)$/.test(value) && [...query.keys, ...outermost].every(isCountable) ? 'dedup' : 'max';
-}
-
 /** From this length on, the server chooses the step, so that it can read summaries. Unit: milliseconds. */
 const summarizedLengthMin = 12 * 3_600_000;
 
@@ -131,7 +104,7 @@ function fewSteps() {
 export const request = (query) => [`flows/${segment(query.agents ?? 'ALL')}`, {
   ...definitionOf(query),
   ...labelsOf(query),
-  aggMode: modeOf(query),
+  aggMode: query.mode || undefined,
   n: query.count ?? 30,
   endpoint: query.endpoint,
   overlap: query.overlap,
@@ -148,7 +121,7 @@ export const flowsPath = (query) => historyPath(...request(query));
 /** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
 export async function topFlows(query, signal) {
   await loadTranslation(query.filter, signal);
-  return withFallback({ ...query, byHost: true }, signal).catch(rethrowWithoutPosition);
+  return aggregated({ ...query, byHost: true }, signal).catch(rethrowWithoutPosition);
 }
 
 /** The position in an error is that in the translated text, which the user has not seen. @param {Error} error */
@@ -160,33 +133,22 @@ function rethrowWithoutPosition(error) {
   return Promise.reject(error);
 }
 
-/** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
-async function withFallback(query, signal) {
-  const mode = modeOf(query);
-  if (mode !== 'dedup') {
-    return await aggregated(query, mode, signal, !query.mode && mode === 'max' ? 'keys' : undefined);
-  }
-  const result = await aggregated(query, mode, signal);
-  // A few samples at transit ports do not show where their packets count.
-  return query.mode || result.fallback || result.flows.length > 0
-    ? result
-    : await aggregated(query, 'max', signal, 'transit');
+/**
+ * Without the history, the roles of ports are unknown, and only notifications of drops can be added.
+ * @param {FlowQuery} query
+ */
+function liveMode(query) {
+  const mode = query.mode || (query.dropped ? 'sum' : 'max');
+  return ['dedup', 'direction'].includes(mode) || mode === 'sum' && isCount(query) ? 'max' : mode;
 }
 
-/**
- * @param {FlowQuery} query
- * @param {string} mode
- * @param {AbortSignal} signal
- * @param {Aggregation['fallback']} [fallback]
- * @returns {Promise<FlowResult>}
- */
-async function aggregated(query, mode, signal, fallback) {
-  const [path, parameters] = request({ ...query, mode });
+/** @param {FlowQuery} query @param {AbortSignal} signal @returns {Promise<FlowResult>} */
+async function aggregated(query, signal) {
+  const [path, parameters] = request(query);
   const recorded = await queryHistory(path, { ...parameters, fs: separator }, signal);
-  // Port roles are inferred from the history, and live counts cannot be added.
-  if (!recorded && (mode === 'dedup' || mode === 'sum' && isCount(query))) {
-    return await aggregated(query, 'max', signal, 'history');
-  }
+  const mode = recorded?.aggMode ?? liveMode(query);
+  const isReplaced = mode !== query.mode && ['max', 'agent'].includes(mode);
+  const fallback = isReplaced ? recorded ? 'transit' : 'history' : undefined;
   const response = recorded ? withSupportedStep(recorded) : await liveFlows(
     { ...definitionOf({ ...query, byHost: false }), fs: separator },
     query.agents ?? 'ALL',
@@ -222,7 +184,7 @@ async function aggregated(query, mode, signal, fallback) {
   const wideRange = response.range?.[0] < (1 - unknownShareMin) * total ? response.range : undefined;
   const hasUpperBound = response.range?.[1] !== null;
   const meanRange = hasUpperBound ? wideRange?.map((bound) => scale * bound / response.recordedSeconds) : undefined;
-  const isUncounted = !hasUpperBound || fallback ? fallback !== 'keys' : response.unknownShare >= unknownShareMin;
+  const isUncounted = !hasUpperBound || Boolean(fallback) || response.unknownShare >= unknownShareMin;
   const mayBeTooLow = isUncounted || response.lostShare >= unknownShareMin;
   const isLowerBound = isRate(query) && mayBeTooLow && !wideRange;
   /** @type {Flow[]} */

@@ -5,7 +5,7 @@ import { unitOf as metricUnit } from '../format.js';
 import { isIP } from './addresses.js';
 import { get } from './api.js';
 import { allOf, loadTranslation, shortKey, shortKeys, splitKeys, unitOf } from './flow-language.js';
-import { definitionOf, isRate, modeOf, symbolOf } from './flows.js';
+import { definitionOf, isRate, symbolOf, topFlows } from './flows.js';
 import { agentName } from './names.js';
 import { hasScope, scope as pageScope } from './scope.js';
 import { parameter } from './urls.js';
@@ -24,13 +24,16 @@ import { parameter } from './urls.js';
  */
 
 /** In these modes, the flows of a chart add up to the rate of the same query without keys. */
-const additiveModes = ['dedup', 'sum', 'edge', 'ports'];
+const additiveModes = ['dedup', 'sum', 'edge', 'ports', 'direction'];
+/** The modes that only the history has, and those that replace them for a total. @type {Record<string, string>} */
+const totalModes = { ports: 'sum', direction: 'dedup' };
 /** The most that a definition tracks at each data source. */
 const flowsMax = 20;
 /** @type {Record<string, string>} */
 const modeTexts = {
   dedup: 'counting each packet once at the ports',
   sum: 'summed over the ports',
+  direction: 'summed over the ports',
   edge: 'summed over the edge ports',
   core: 'at the busiest link',
   max: 'at the busiest port',
@@ -98,7 +101,7 @@ function totalQuery(query) {
     /^guest(source|destination)$/.test(key) || !shortKeys.has(shortKey(key)) && !key.startsWith('null:')
   );
   const filter = allOf(query.filter, ...optional.map((key) => `"${key}"!=null`));
-  return { ...query, keys: [], filter, mode: query.mode === 'ports' ? 'sum' : query.mode };
+  return { ...query, keys: [], filter, mode: totalModes[query.mode] ?? query.mode };
 }
 
 /**
@@ -112,7 +115,8 @@ async function flowRule(query, agents, byFlow) {
   const labels = pageScope, isOneFlow = byFlow || query.keys.length === 0;
   const isSumOfSwitch = query.mode === 'sum' && agents.length === 1 && !unlessEmpty(labels);
   const isPerSwitch = query.mode === 'agent' || isSumOfSwitch;
-  const mode = isPerSwitch || query.mode === 'ports' ? 'max' : query.mode;
+  const liveMode = query.mode === 'direction' ? 'sum' : query.mode;
+  const mode = isPerSwitch || query.mode === 'ports' ? 'max' : liveMode;
   const aggMode = mode === 'max' && isOneFlow ? undefined : mode;
   // The agents of an aggregate decide where a packet counts.
   const scope = aggMode && agents.length > 0 ? { agent: agents, ...labels } : labels;
@@ -131,6 +135,12 @@ async function flowRule(query, agents, byFlow) {
   };
 }
 
+/** For a URL without a mode. Live functions apply to each port. @param {import('./flows.js').FlowQuery} query */
+async function chartMode(query) {
+  if (!isRate(query)) return 'max';
+  return (await topFlows({ ...query, count: 1, hasOneStep: true }, AbortSignal.any([]))).mode;
+}
+
 /**
  * @param {Awaited<ReturnType<typeof selectedAgents>>} agents
  * @param {string} place
@@ -142,7 +152,7 @@ async function flowPresets(agents, place) {
   const shown = filter.replace(/&?null:direction:ingress=ingress$/, '');
   await loadTranslation(filter);
   const selection = { keys, filter, unit: parameter('unit') || 'bits', dropped: Boolean(parameter('dropped')) };
-  const view = { ...selection, mode: parameter('mode') || modeOf(selection) };
+  const view = { ...selection, mode: parameter('mode') || await chartMode(selection) };
   const [factor, prefix] = Number(parameter('above')) >= 1e6 ? [1e6, 'M'] : [1, ''];
   /** @param {typeof view | ReturnType<typeof totalQuery>} query @param {boolean} byFlow @returns {Promise<Preset>} */
   const preset = async (query, byFlow) => {

@@ -47,10 +47,10 @@ struct HistoryBench {
             agent = ((try? readAgent(bytes, udpSource: source)) ?? source).description
         }
         let usual = [
-            "/history/flows/ALL/json?keys=ipsource,ipdestination",
+            "/history/flows/ALL/json?keys=ipsource,ipdestination&aggMode=max",
             "/history/flows/ALL/json?keys=ipsource,ipdestination,ipprotocol,tcpsourceport,tcpdestinationport&aggMode=sum",
             "/history/flows/ALL/json?keys=ipdestination&value=count:ipsource&aggMode=sum",
-            "/history/flows/\(agent)/json?keys=ipsource,ipdestination",
+            "/history/flows/\(agent)/json?keys=ipsource,ipdestination&aggMode=max",
             "/history/metric/ALL/sum:ifinoctets,ifinutilization/json?n=10",
             "/history/metric/\(agent)/ifinoctets,ifoutoctets/json",
         ]
