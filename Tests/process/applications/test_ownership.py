@@ -286,6 +286,7 @@ def test_batches_accept_only_what_is_advertised(directory):
         const add = route => bgpAddRoute('{ROUTER}', {{nexthop: '192.0.2.1', ...route}});
         setHttpHandler(request => {{
           if (!request.query.run) return {{isRunning: true}};
+          bgpAddFlow('{ROUTER}', {{match: {{destination: undefined, protocol: '=6'}}, then: {{'traffic-rate': '0'}}}});
           for (let n = 0; n < 50; n++) add({{prefix: `11.0.${{n}}.0/24`}});
           return {json.dumps([route for route, _ in UNUSUAL])}.map(add);
         }});""",
@@ -295,6 +296,7 @@ def test_batches_accept_only_what_is_advertised(directory):
         peer = connect(server)
         wait_until("the script runs", lambda: script(server), 60)
         equal("results", script(server, "run=1"), [is_accepted for _, is_accepted in UNUSUAL])
+        wait_until("the rule is rejected", lambda: any("match.destination: is empty" in line for line in server.errors))
         widened = json.dumps([{"prefix": "203.0.113.7/3", "nexthop": "192.0.2.1"}])
         answer = server.ask(f"/bgp/routepusher/{ROUTER}/json", "PUT", body=widened)
         equal("a batch with host bits is rejected", (answer.status, "host bits" in answer.text), (400, True))

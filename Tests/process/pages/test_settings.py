@@ -103,8 +103,9 @@ def test_maintenance_of_a_site(console, server):
         console.wait_text("#mutes tbody tr", "scheduled", "site=ams1", "22:00", "06:00")
         mute = server.json("/mute/maintenance/json")
         check("it begins tonight", 8 < (mute["start"] / 1000 - time.time()) / 3600 <= 10, mute)
-        edit(console, "#mutes", start="")
-        console.wait_text("#mutes tbody tr", "active")
+        edit(console, "#mutes", start="", scope="site=ams1, rack=")
+        console.wait_text("#mutes tbody tr", "active", "rack=, site=ams1")
+        equal("what lacks a label", server.json("/mute/maintenance/json")["filter"]["label.rack"], [{"empty": True}])
 
         put(server, "/notification/noc/json", url=receiver.url("noc"), problems=False)
         threshold(server, "noc")
