@@ -9,7 +9,8 @@ extension HistoryFlowsQuery {
         guard definition.countsPackets else { return .sum }
         // `dedup` would omit the switches after the first one, and one of the two directions of each.
         let needsAllPorts: Bool = agents.isSingleAgent ? definition.readsSamplingPoint : definition.groupsByLocation
-        return needsAllPorts ? .sum : .dedup
+        guard needsAllPorts else { return .dedup }
+        return definition.hasRateValue ? .direction : .sum
     }
 
     /// For packets that match only after the port at which they count. It gives the most that is certainly no repeat.
@@ -23,10 +24,8 @@ extension TrafficReader {
     /// - Parameter query: in its ``HistoryFlowsQuery/defaultMode``. The result names the mode that gave it.
     package func flowsInDefaultMode(_ query: HistoryFlowsQuery, separatesRows: Bool) async throws -> TrafficResult {
         var query: HistoryFlowsQuery = query
-        let addsPorts: Bool = query.mode == .sum && query.definition.countsPackets && query.definition.hasRateValue
-        if addsPorts, !separatesRows { query.mode = .dedup }
-        var found: TrafficResult = try await flowsSeparatingHosts(query, separatesRows: separatesRows)
-        if addsPorts, separatesRows { found.whole = try await whole(of: query, ifBelow: found.result) }
+        if query.mode == .direction, !separatesRows { query.mode = .dedup }
+        let found: TrafficResult = try await flowsSeparatingHosts(query, separatesRows: separatesRows)
         guard query.mode == .dedup, found.result.hasRepeats else { return found }
         guard found.result.matchesOnlyRepeats || query.definition.mayMatchAfterRewriting else { return found }
 

@@ -42,6 +42,9 @@ extension TrafficReader {
         var found = try await flows(query, separatesRows: separatesRows) {
             [separates ? $0.separatingSharedAddresses : $0]
         }[0]
+        if query.mode == .direction, query.definition.groupsByLocation {
+            found.whole = try await whole(of: query, ifBelow: found.result)
+        }
         found.caveats += try await caveatsOfAcceptedDefault(in: query)
         found.caveats += await sharedAddressCaveats(in: found.result.flows.map(\.key), of: query)
         return found

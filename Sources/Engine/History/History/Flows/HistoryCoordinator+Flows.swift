@@ -91,11 +91,11 @@ struct FlowQueryRun {
             pointsMax: function == .count ? 10_000 : function.isPercentile ? 5_000 : Steps.pointsMax)
         // Sums and means of functions would mean nothing: these modes apply the function to the samples of all data
         // sources.
-        mode = function != .rate && [.avg, .edge].contains(query.mode) ? .sum : query.mode
+        mode = function != .rate && [.avg, .edge, .direction].contains(query.mode) ? .sum : query.mode
         scan.grouping =
             switch mode {
             case .sum, .dedup: .none
-            case .edge: .direction
+            case .edge, .direction: .direction
             case .agent: .agent
             case .max, .min, .avg, .core, .ports: .source
             }

@@ -20,6 +20,8 @@ package struct HistoryFlowsQuery: Sendable {
         case agent
         /// Not combined: a flow is listed once for each data source.
         case ports
+        /// The sum of the ingress samples or that of the egress samples, whichever is larger.
+        case direction
 
         /// Whether the sum of all flows follows from the samples without their keys.
         var isAdditive: Bool { self == .sum || self == .ports || self == .dedup }
