@@ -138,7 +138,7 @@ package struct HistoryMetricRoutes: Sendable {
                 request.warn(aboutDefaultCount: query.count, of: "ports per metric")
             }
             // The series in Prometheus cannot be filtered in the same way.
-            guard query.filter == .none else { return (query, result) }
+            guard query.filter.coversAllTraffic else { return (query, result) }
             await prometheusHistory?.complete(
                 &result, query, traffic.reader(for: request).history
             ) { request.warnings.add(.prometheusIncomplete, $0) }

@@ -1,5 +1,5 @@
 // A label selects a LAG together with its members, which inherit it. A sum of their counters must have only one of the
-// two. Queries without a selector add all data sources, as in sFlow-RT, and a port filter decides by itself.
+// two. Live queries without a selector add all data sources, as in sFlow-RT, and a port filter decides by itself.
 // The terms of a query share their ports, so one with other terms is left as it is, and gets the warning about LAGs.
 
 internal import Bytes
@@ -25,8 +25,12 @@ extension TrafficReader {
         guard query.isSumOfAllPorts else { return query }
         var distinct = query
         distinct.agents = withoutLAGs(query.agents, selector)
+        // The history also has agents that no longer have labels, so it finds the LAGs itself.
+        distinct.filter.omitsLAGs = selector.isEmpty && hasLAGs
         return distinct
     }
+
+    private var hasLAGs: Bool { labels.latest?.table.devices.values.contains { !$0.lags.isEmpty } ?? false }
 
     /// A flow is sampled either at a LAG or at its members, so its sum needs both.
     private func isCounterOfAllPorts(_ reference: MetricReference) -> Bool {

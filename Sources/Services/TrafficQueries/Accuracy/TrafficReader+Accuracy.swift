@@ -86,7 +86,9 @@ extension TrafficReader {
         let aggregates = query.terms.contains { $0.aggregation != nil }
         if aggregates, let cause = result.agentGaps.text() { found.append(.missingPorts(cause: cause)) }
         guard query.terms.contains(where: { $0.aggregation == .sum && $0.ifIndex == nil }) else { return found }
-        let overlap = LAGOverlapQuery(agents: query.agents, filter: query.filter.attributes, ports: query.filter.list)
+        let overlap = LAGOverlapQuery(
+            agents: query.agents, filter: query.filter.attributes, ports: query.filter.list,
+            omitsLAGs: query.filter.omitsLAGs)
         return await found + lagOverlap(overlap)
     }
 

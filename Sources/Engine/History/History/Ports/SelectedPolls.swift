@@ -72,6 +72,7 @@ extension ScannedAgent {
         let isOnePort = earlier.currentIfIndex(ifIndex) == port.ifIndex && earlier.currentAddress == port.agent
         guard isOnePort, agent.isInScope else { return nil }
         guard agent.isSelected(ifIndex, by: filter.attributes), filter.lists(port) else { return nil }
+        if filter.omitsLAGs, agent.lagsWithMembers.contains(ifIndex) { return nil }
         let source = DataSource(classNumber: 0, index: ifIndex)
         guard agent.admits(source), wanted == nil || agent.portClass(source) == wanted else { return nil }
         return port
