@@ -24,7 +24,8 @@ extension FabricMonitor {
 
     /// Whether a current mismatch at one of these agents began before a time. It does not wait for a poll.
     package nonisolated func hasSamplingMismatch(at agents: AgentSelector, before end: Int64) -> Bool {
-        mismatchStarts.withLock { $0 }.contains { $0.value < end && agents.mayInclude($0.key) }
+        if queries.history.rateCorrections.hasSuspicion(at: agents, during: 0..<max(0, end)) { return true }
+        return mismatchStarts.withLock { $0 }.contains { $0.value < end && agents.mayInclude($0.key) }
     }
 
     private func compareSamples(at now: Int64) async throws {

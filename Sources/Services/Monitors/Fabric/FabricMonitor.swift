@@ -62,6 +62,7 @@ package actor FabricMonitor: PersistentService {
     /// Whether the next write includes the collector's record, however recent the last one is.
     private var isCollectorRecordDue = false
     var samplingRotation = SamplingRotation()
+    var rateCorrections = RateCorrectionLog()
     let mismatchStarts = Mutex<[IPAddress: Int64]>([:])
 
     static let intervalSeconds = 2
@@ -148,6 +149,8 @@ package actor FabricMonitor: PersistentService {
         endTerm()
         identities.publish(nil)
         mismatchStarts.withLock { $0 = [:] }
+        rateCorrections = RateCorrectionLog()
+        publishRateCorrections()
         clock = nil
         lastPoll = nil
         lastRequested = nil
@@ -362,7 +365,10 @@ package actor FabricMonitor: PersistentService {
 
     package func readStored() async throws -> () -> Void {
         let stored = try await storage.load()
+        let corrections = try await storage.loadRateCorrections()
         return { [self] in
+            rateCorrections = RateCorrectionLog(records: corrections)
+            publishRateCorrections()
             tracker.restore(stored.switches, collector: stored.collector, at: queries.now.nanoseconds)
             secondsSinceSurvey = .max / 2
         }
@@ -375,7 +381,9 @@ package actor FabricMonitor: PersistentService {
         let limit = isCatchingUp ? Self.recordsPerWrite.catchingUp : Self.recordsPerWrite.usual
         let changes = tracker.takeInventoryChanges(limit: isCollectorRecordDue ? .max : limit)
         isCollectorRecordDue = false
+        let corrections = rateCorrections.takeChanges()
         guard isDurable else { return }
+        await storage.stage(rateCorrections: corrections)
         try await storage.write(changes, collector: tracker.collectorRecord, at: elapsed)
     }
 

@@ -11,6 +11,7 @@ actor InventoryStorage {
     private let switches: RecordStore, collector: RecordStore
     /// Repeats the former addresses and ifIndexes, so that other coordinators need not read all switches.
     private let addresses: RecordStore
+    private let rateCorrections: RecordStore
     nonisolated let prefetch: PagePrefetch<StoredInventory.Switch?>
     private let logger: Logger
     private var lastCollectorWrite: Duration?
@@ -25,6 +26,7 @@ actor InventoryStorage {
         prefetch = PagePrefetch(name, in: backend) { StoredInventory.Switch(record: $0) }
         collector = RecordStore("collector", in: backend, logger: logger)
         addresses = RecordStore(StoredIdentities.storeName, in: backend, logger: logger)
+        rateCorrections = RecordStore("sampling-rates", in: backend, logger: logger)
         self.logger = logger
     }
 
@@ -43,6 +45,13 @@ actor InventoryStorage {
         return (found, try await collector.load().first { $0.id == InventoryStorage.collectorID }?.value)
     }
 
+    func loadRateCorrections() async throws -> [(id: String, value: JSONValue)] { try await rateCorrections.load() }
+
+    /// They are stored with the next write.
+    func stage(rateCorrections changes: [(id: String, value: JSONValue?)]) async {
+        await rateCorrections.apply(changes)
+    }
+
     /// - Parameter elapsed: the monotonic time; nil to write the collector's record in any case.
     func write(
         _ changes: [(agent: IPAddress, record: StoredInventory.Switch?)], collector record: JSONValue?,
@@ -54,6 +63,7 @@ actor InventoryStorage {
         await addresses.apply(changes.map { ($0.description, $1?.past.json) })
         try await switches.flush()
         try await addresses.flush()
+        try await rateCorrections.flush()
         if let elapsed, let last = lastCollectorWrite, elapsed - last < InventoryStorage.collectorInterval { return }
         await collector.apply([(InventoryStorage.collectorID, record)])
         try await collector.flush()
@@ -63,6 +73,7 @@ actor InventoryStorage {
     func unload() async {
         await switches.unload()
         await addresses.unload()
+        await rateCorrections.unload()
         await collector.unload()
     }
 }

@@ -18,6 +18,7 @@ extension TrafficReader {
     /// Several polls, and short enough for a finding to end soon after its cause. Unit: nanoseconds.
     private static let lastingLength: Int64 = 120_000_000_000
     private static let listedAgentsMax = 1_000
+    private static let listedPortsMax: Int = 2
 
     /// The member `sampling.warnings` of `/setup/json`; nil if there are none.
     package func lastingWarnings() async -> JSONValue? {
@@ -31,8 +32,28 @@ extension TrafficReader {
         caveats += await missingOutputs(at: .all) + partialTopology() + staleRoutes()
         let lossy = total?.result.coverage.notableShares.keys.ordered() ?? []
         let mismatched = await fabric.report.mismatchStarts.keys.ordered()
-        let warnings = caveats.compactMap { Self.json($0, lossy: lossy, mismatched: mismatched) }
+        var warnings = caveats.compactMap { Self.json($0, lossy: lossy, mismatched: mismatched) }
+        warnings += Self.correctedRates(in: await fabric.report)
         return warnings.isEmpty ? nil : .array(warnings)
+    }
+
+    /// Queries have no warning for these ports, but the device still needs a fix. One element names those of each
+    /// agent.
+    private static func correctedRates(in report: FabricReport) -> [JSONValue] {
+        let byAgent: [IPAddress: [RateCorrection]] = Dictionary(grouping: report.correctedRates, by: \.port.agent)
+        return byAgent.ordered { $0.key < $1.key }.prefix(listedAgentsMax).map { agent, corrections in
+            let ports: [String] = corrections.prefix(listedPortsMax).map {
+                "\(report.location(agent: agent, ifIndex: $0.port.ifIndex)) \($0.isEgress ? "output" : "input") "
+                    + "(1 in \($0.reportedRate) instead of about \($0.trueRate))"
+            }
+            let rest: String = corrections.count > ports.count ? " and \(corrections.count - ports.count) more" : ""
+            let example: String = ports.joined(separator: ", ") + rest
+            return .members([
+                "kind": .string(WarningCode.samplingMismatch.rawValue), "agents": .array([.string(agent.description)]),
+                "example": .string(example),
+                "text": .string("sampling rates are corrected from the counters at \(example)"),
+            ])
+        }
     }
 
     /// nil for a caveat that passes, or that has a finding of its own.
@@ -51,7 +72,7 @@ extension TrafficReader {
             return warning(at: agents, example: port.description)
         case .unsampled(.imbalance(let imbalance)):
             return warning(at: [imbalance.agent], example: imbalance.example.description)
-        case .samplingMismatch: return warning(at: mismatched)
+        case .samplingMismatch: return mismatched.isEmpty ? nil : warning(at: mismatched)
         case .missingOutputs(let agents): return warning(at: agents)
         case .unknownRoles, .repeatedPackets, .translatedPackets, .partialTopology: return warning()
         case .staleRoutes(let neighbor): return warning(example: neighbor)

@@ -186,7 +186,8 @@ struct ControlPlane: Sendable {
             fabricMonitor.job(adaptingWarmingOf: node.cluster, logger: logger),
             adoption?.job, hosts.job, labels.facts.job, labels.job, labels.facts.gapsJob, model.counting.job,
             model.traits.job, fabricMonitor.dropReasonsJob, fabricMonitor.trafficJob,
-            fabricMonitor.samplingJob, fabricMonitor.coverageJob, gpuJobs.job, fabricThresholds.job, protector.job,
+            fabricMonitor.samplingJob, fabricMonitor.samplingRatesJob, fabricMonitor.coverageJob,
+            gpuJobs.job, fabricThresholds.job, protector.job,
             fabricThresholds.aggregatesJob, fabricThresholds.rearmingJob, alerts.job,
             EventPins(events: node.events, queries: queries).job, IncidentPins(alerts, history: queries.history).job,
         ].compactMap(\.self)

@@ -122,7 +122,7 @@ extension HistoryCoordinator {
         columns: [String]
     ) async throws -> SampleExport {
         let admission = try admit(as: .download)
-        let run = try FlowQueryRun(query)
+        let run = try FlowQueryRun(addingRateCorrections(to: query))
         let plan = try await plan(run.survey(summaries: nil), isExact: true, past: query.past)
         let warned = Intervals(union: total.gaps.map(\.interval))
         let lost = Intervals(union: plan.unheld.flatMap(\.ranges)).subtracting(warned)

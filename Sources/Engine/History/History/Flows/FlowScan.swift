@@ -35,6 +35,7 @@ struct FlowScan: Sendable {
     var usesCurrentPorts = false
     /// Whether the ``ColumnCache`` is used. It does not change the result.
     var reusesColumns = false
+    var rateCorrections: [RateCorrection] = []
 
     /// The first scan, for several queries at once.
     static func totals(of scans: [FlowScan], _ selection: Selection, _ context: ScanContext) throws -> [ScanTotals] {
@@ -174,6 +175,7 @@ extension FlowScan: WireCodable {
         writer.write(keptCell)
         writer.write(usesCurrentPorts)
         writer.write(reusesColumns)
+        writer.write(rateCorrections)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -190,6 +192,7 @@ extension FlowScan: WireCodable {
         keptCell = try reader.value(KeptCell?.self)
         usesCurrentPorts = try reader.value()
         reusesColumns = try reader.value()
+        rateCorrections = try reader.value()
     }
 }
 

@@ -1,6 +1,7 @@
 // Runs a flow query on all history sources.
 
 internal import AgentCoverage
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
 internal import PacketCounting
@@ -9,6 +10,13 @@ internal import QueryScope
 extension HistoryCoordinator {
     /// - Throws: `QueryError` for an invalid query, and ``HistoryError``.
     package func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
+        let query: HistoryFlowsQuery = addingRateCorrections(to: query)
+        var result: HistoryFlows = try await flowsAsSampled(query)
+        try await allowForSuspectedRates(in: &result, query)
+        return result
+    }
+
+    func flowsAsSampled(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
         let run = try FlowQueryRun(query)
         var result = try await admitted {
             var needs = query.summaryNeeds(run.compiled)
@@ -45,7 +53,7 @@ extension HistoryCoordinator {
     /// Prepares queries of the same agents and interval, so that the first one's scan also counts the others. Run them
     /// in their order.
     package func sharingScan(_ queries: [HistoryFlowsQuery]) -> [HistoryFlowsQuery] {
-        var queries = queries
+        var queries = queries.map(addingRateCorrections)
         var handle = ScanHandle()
         var members: [(index: Int, scan: FlowScan)] = []
         let past = past
@@ -101,6 +109,7 @@ struct FlowQueryRun {
             }
         if [.max, .min, .core, .agent].contains(mode) { scan.keptCell = mode == .min ? .smallest : .largest }
         scan.usesCurrentPorts = query.usesCurrentPorts
+        scan.rateCorrections = query.rateCorrections ?? []
         // Exact queries are seldom repeated, and can be large enough to displace all else.
         scan.reusesColumns = !query.isExact
         if mode == .dedup { scan.schedule = query.schedule }

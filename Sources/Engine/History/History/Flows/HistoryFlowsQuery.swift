@@ -71,6 +71,8 @@ package struct HistoryFlowsQuery: Sendable {
     /// Set for queries that share a scan, which must end at the same present.
     var handle: ScanHandle?
     var past: Range<Int64>?
+    /// nil until the coordinator has added them.
+    var rateCorrections: [RateCorrection]?
 
     package static let countMax = 10_000
 

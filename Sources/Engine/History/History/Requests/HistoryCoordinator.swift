@@ -22,6 +22,7 @@ package struct HistoryCoordinator: Sendable {
     package var context: QueryContext
     package let outages: KnownOutages
     package let openCharts: OpenCharts = OpenCharts()
+    package let rateCorrections: KnownRateCorrections = KnownRateCorrections()
     let shared: Shared = Shared()
     private let nodes: @Sendable () -> [any HistoryNode]
     private let now: @Sendable () -> Int64

@@ -2,8 +2,9 @@
 //
 //     0   UDP source address, 16 bytes
 //     16  1 if that is an IPv6 address (32 bits), number of inferred samples (32 bits)
-//     24  for each inferred sample, five words: class and index of its data source, sequence number, sampling rate, 1
-//         for egress the datagram
+//     24  for each inferred sample, five words: class and index of its data source, sequence number, sampling rate,
+//         and flags: 1 for egress, 2 if all flow samples are listed
+//         the datagram
 
 internal import AgentRecords
 internal import Bytes
@@ -11,6 +12,7 @@ package import SFlow
 
 package enum RecordedDatagram {
     private static let fixedBytes = 24, inferredBytes = 20
+    private static let egressFlag: UInt32 = 1, allListedFlag: UInt32 = 2
 
     static func prefixBytes(inferredCount: Int) -> Int { fixedBytes + inferredCount * inferredBytes }
 
@@ -24,7 +26,7 @@ package enum RecordedDatagram {
             output.put(sample.dataSource.index)
             output.put(sample.sequenceNumber)
             output.put(sample.samplingRate)
-            output.put(sample.isEgress ? 1 : 0 as UInt32)
+            output.put((sample.isEgress ? egressFlag : 0) | (sample.isOneOfAll ? allListedFlag : 0))
         }
     }
 
@@ -39,7 +41,9 @@ package enum RecordedDatagram {
     }
 
     /// The inferred samples, in the order of the datagram.
-    static func readInferred(in payload: RawSpan, into samples: inout [FlowSample]) {
+    /// - Returns: whether they are all its flow samples.
+    static func readInferred(in payload: RawSpan, into samples: inout [FlowSample]) -> Bool {
+        var areAll: Bool = false
         if !samples.isEmpty { samples.removeAll(keepingCapacity: true) }
         for offset in stride(
             from: fixedBytes, through: datagram(in: payload).lowerBound - inferredBytes, by: inferredBytes)
@@ -49,9 +53,11 @@ package enum RecordedDatagram {
                 sequenceNumber: word(2), dataSource: DataSource(classNumber: word(0), index: word(1)),
                 samplingRate: word(3),
                 samplePool: 0, drops: 0, input: .unknown, output: .unknown, isACLTriggered: false)
-            sample.isInferredEgress = word(4) == 1
+            sample.isInferredEgress = word(4) & egressFlag != 0
+            areAll = word(4) & allListedFlag != 0
             samples.append(sample)
         }
+        return areAll
     }
 }
 
@@ -59,13 +65,14 @@ package enum RecordedDatagram {
 package struct InferredSamples {
     private var samples: [FlowSample] = []
     private var next = 0
+    private var areAll: Bool = false
 
     package init() {}
 
     package var isEmpty: Bool { samples.isEmpty }
 
     package mutating func read(_ payload: RawSpan) {
-        RecordedDatagram.readInferred(in: payload, into: &samples)
+        areAll = RecordedDatagram.readInferred(in: payload, into: &samples)
         next = 0
     }
 
@@ -73,7 +80,7 @@ package struct InferredSamples {
     package mutating func completed(_ sample: FlowSample) -> FlowSample {
         guard next < samples.count, samples[next].dataSource == sample.dataSource,
             samples[next].sequenceNumber == sample.sequenceNumber,
-            sample.samplingRate == 0 || sample.omitsDataSource
+            areAll || sample.samplingRate == 0 || sample.omitsDataSource
         else { return sample }
         var sample = sample
         sample.samplingRate = samples[next].samplingRate

@@ -10,6 +10,7 @@ final class FlowCounter {
     let series: SeriesPoints?
     /// If set, it gets the selected hits of each batch, with their entire packets, and nothing is counted.
     var observer: ((_ hits: Vector?, HitBatch) -> Void)?
+    let rateCorrections: RateCorrectionTable
     private let rows: SampleRowWriter?
     private let scan: FlowScan
     private let sources: SourceSelection
@@ -34,6 +35,7 @@ final class FlowCounter {
             definition.valueFunction, keyCount: definition.keyCount, hasOrigins: hasOrigins, countMax: countMax)
         self.scan = scan
         self.rows = rows
+        rateCorrections = RateCorrectionTable(scan.rateCorrections)
         self.series = series.map { SeriesPoints($0, in: table, hasCountingRules: scan.schedule != nil) }
         cells = table
         sources = SourceSelection(scan, selection.agents)
@@ -101,6 +103,7 @@ final class FlowCounter {
         if firstAttempt != nil, !batch.sourceNames.isEmpty { abandonFirstAttempt() }
         guard !repeatsPass else { return }
         var batch = batch
+        rateCorrections.apply(to: &batch)
         batch.isUnweighted = batch.datagrams.weights.allAre(below: 2)
         batch.firstDatagramNumber = datagramCount + 1
         batch.ignoresDownsampling = scan.ignoresDownsampling

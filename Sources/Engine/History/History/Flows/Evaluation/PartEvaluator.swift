@@ -155,8 +155,10 @@ final class PartEvaluator {
             hits.cachedRows = CachedRows(rows, in: cache)
             hits.decisions = counter.cachedDecisions(of: hits)
         }
+        if hits.decisions == nil && counter.readsSources || counter.rateCorrections.affects(hits.datagrams) {
+            hits.sources = try stored.sources(of: rows.numbers)
+        }
         if hits.decisions == nil {
-            if counter.readsSources { hits.sources = try stored.sources(of: rows.numbers) }
             if counter.observer != nil {
                 hits.packets = PacketGroups(try rows.entirePackets(at: Vector(indicesBelow: rows.count)))
             } else if counter.readsPackets {

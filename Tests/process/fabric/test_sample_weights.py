@@ -1,0 +1,75 @@
+"""Samples that stand for too much count with their true weight: in totals, in DDoS detection, and after a restart."""
+
+import json
+import struct
+
+from weirtest import capture, check, command, counters_sample, datagram, equal, framed, opaque
+from weirtest.switches import frame, interface, problems, replayed
+
+AGENT, COLLECTOR = "10.9.0.1", "10.9.9.1"
+# Frames of 1,000 bytes at port 1.
+TRUE_RATE, SAMPLES_PER_SECOND = 10_000, 5
+BITS = 8000 * TRUE_RATE * SAMPLES_PER_SECOND
+
+
+def samples(second, reported, destination="10.2.0.1"):
+    packet = frame(1, 2, addresses=("10.1.0.1", destination))
+    header = framed(1, struct.pack(">III", 1, 1000, 4) + opaque(packet))
+    numbers = range(SAMPLES_PER_SECOND * second + 1, SAMPLES_PER_SECOND * (second + 1) + 1)
+    found = [framed(1, struct.pack(">8I", n, 1, reported, n * reported, 0, 1, 2, 1) + header) for n in numbers]
+    if second % 20 == 5:
+        found.append(counters_sample(second // 20 + 1, 0, 1, interface(1, received=second * BITS // 8000)))
+    return found
+
+
+def feed(seconds, content, source=AGENT, first_number=1):
+    return [(s, source, datagram(AGENT, first_number + s, *content(s), uptime=10**6 + 1000 * s)) for s in seconds]
+
+
+def total(server, seconds):
+    response = server.get(f"/history/flows/ALL/json?value=bps&aggMode=dedup&keys=ipsource&from=-{seconds}s")
+    return response.json["flows"][0], response.headers.get("weir-warning", "")
+
+
+def doctor(server):
+    return command("doctor", "--server", f"http://127.0.0.1:{server.http}")
+
+
+def test_a_wrong_rate_is_corrected(directory):
+    def content(second):
+        return samples(second, 6 * TRUE_RATE, "10.2.0.1" if second < 40 else "203.0.113.9")
+
+    limits = {"udp": {"packets": 2 * TRUE_RATE * SAMPLES_PER_SECOND}}
+    protection = {"mode": "automatic", "groups": {"all": {"prefixes": ["203.0.113.0/24"], "thresholds": limits}}}
+    (directory / "protection.json").write_text(json.dumps({"protection": protection}))
+    define = ("--define", directory / "protection.json")
+
+    with replayed(capture(directory / "undecided.pcap", feed(range(81), content)), *define) as server:
+        flow, warnings = total(server, 80)
+        check("until it is decided, the range has both", flow["range"][0] < BITS < 5.9 * BITS < flow["range"][1], flow)
+        check("with a warning", "sampling_mismatch" in warnings, warnings)
+        attacks = server.json("/protection/attacks/json")
+        check("the attack says so", "the rate is uncertain" in str(attacks), attacks)
+        equal("and is not mitigated", server.json("/bgp/flowspec/json"), {})
+
+    with replayed(capture(directory / "decided.pcap", feed(range(201), content)), *define) as server:
+        flow, warnings = total(server, 200)
+        check("the history is corrected from its start", abs(flow["rate"] / BITS - 1) < 0.02, flow)
+        check("without a warning", "sampling_mismatch" not in warnings, warnings)
+        equal("nothing is mitigated", server.json("/bgp/flowspec/json"), {})
+        evidence = [one["evidence"] for one in problems(server) if one["kind"] == "sampling_mismatch"]
+        equal("the problem has the rate", [one["correctedSamplingRate"] for one in evidence], [TRUE_RATE])
+        report = doctor(server)
+        check("weir doctor has a fault", report.returncode == 1 and "1 in 60000" in report.stdout, report.stdout)
+
+
+def test_copies_count_once(directory):
+    def content(second):
+        return samples(second, TRUE_RATE)
+
+    sent = feed(range(201), content) + feed(range(50, 201), content, COLLECTOR, first_number=5_000_000)
+    with replayed(capture(directory / "twice.pcap", sorted(sent))) as server:
+        flow, _ = total(server, 200)
+        check("the total", abs(flow["rate"] / BITS - 1) < 0.02, flow)
+        report = doctor(server).stdout
+        check("weir doctor", f"(also from {COLLECTOR}) arrive twice" in report and "share" not in report, report)
