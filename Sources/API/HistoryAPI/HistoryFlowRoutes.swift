@@ -36,6 +36,8 @@ package struct HistoryFlowRoutes: Sendable {
         self.indent = indent
     }
 
+    /// The share of the recorded time that a statistic of the steps must cover, as in billing.
+    private static let sampledShareMin: Double = 0.95
 
     private static let overlap = Route.Parameter(
         "overlap",
@@ -110,7 +112,8 @@ package struct HistoryFlowRoutes: Sendable {
         if !wantsRows, try request.count == nil, result.other?.samples ?? 0 > 0 {
             request.warn(aboutDefaultCount: query.count, of: "flows")
         }
-        let rows: FlowRows? = wantsRows ? await FlowRows(result, query, names: names) : nil
+        let isStatistic: Bool = request.text("value").flatMap(RateStatistic.init) != nil
+        let rows: FlowRows? = wantsRows ? await FlowRows(result, query, hasErrors: isStatistic, names: names) : nil
         let table: TableWriter = rows?.table(as: format) ?? table(result, query, as: format)
         return try table.response(to: request, name: "flows").stating(result.uncertainty).stating(mode: query.mode)
     }
@@ -138,9 +141,17 @@ package struct HistoryFlowRoutes: Sendable {
             }
         }
         var found: TrafficResult = try await run(query)
+        if statistic?.isTooCoarse(found.result) == true, query.preferredSource == nil {
+            // Summaries give the more precise totals, but only samples resolve the steps.
+            var ofSamples: HistoryFlowsQuery = query
+            ofSamples.preferredSource = .samples
+            let finer: TrafficResult = try await run(ofSamples)
+            if finer.result.seconds >= Self.sampledShareMin * found.result.seconds { found = finer }
+        }
         query.mode = found.mode
         request.warn(about: found.caveats)
         request.warn(about: statistic?.apply(to: &found.result) ?? [])
+        if !found.result.flows.allSatisfy(\.isTotalKnown) { request.warn(about: [.unsupportedStatistic]) }
         if statistic != nil, try request.wantsRows { found.result.replaceStepsByTotals() }
         if statistic != nil { found.whole?.other = nil }
         return (query, found)
@@ -166,7 +177,7 @@ package struct HistoryFlowRoutes: Sendable {
         var table = TableWriter(format, columns: columns)
         for flow in result.flows {
             table.cell(flow.key)
-            for number in [flow.total, flow.rate, Double(flow.samples), flow.error] { table.cell(number) }
+            for number in [flow.knownTotal, flow.rate, Double(flow.samples), flow.error] { table.cell(number) }
             table.cell(flow.place?.agent.description)
             table.cell(flow.place?.source.description)
             for point in flow.points { table.cell(point) }
@@ -218,7 +229,8 @@ extension JSONWriter {
     }
 
     private mutating func members(of flow: HistoryFlow, isKnown: Bool = true) {
-        member("total", orNull: isKnown ? flow.total : nil)
+        member("total", orNull: isKnown ? flow.knownTotal : nil)
+        if !flow.isTotalKnown { member("upperBound", orNull: flow.upperBound) }
         member("rate", orNull: flow.rate)
         member("samples", flow.samples)
         member("error", orNull: flow.error)

@@ -22,20 +22,25 @@ struct FlowRows {
     /// The positions of the keys whose values are hosts or switches.
     private let namedKeys: [Int]
     private let listsPorts: Bool
+    /// Whether each flow has one row, with a statistic of its steps and the error of that.
+    private let hasErrors: Bool
     private let times: [Int64]
     private var series: [Series] = []
 
     private static let figures = ["series", "other", "rate", "total"], portColumns = ["agent", "dataSource"]
+    private static let errorColumns: [String] = ["error", "upperBound"]
     private static let hostKeys = ["ip", "ip6"].flatMap { [$0 + "source", $0 + "destination"] } + ["hostaddress"]
 
     /// - Parameter lookUp: returns the names of the addresses that have one.
     init(
-        _ result: HistoryFlows, _ query: HistoryFlowsQuery, names lookUp: (Set<IPAddress>) async -> [IPAddress: String]
+        _ result: HistoryFlows, _ query: HistoryFlowsQuery, hasErrors: Bool,
+        names lookUp: (Set<IPAddress>) async -> [IPAddress: String]
     ) async {
         let interval = query.interval
         listsPorts = query.mode == .ports
+        self.hasErrors = hasErrors
         let fixed = ["time"] + Self.figures + (listsPorts ? Self.portColumns : [])
-        let keys = KeyColumnNames.of(query.definition.keys, besides: fixed)
+        let keys = KeyColumnNames.of(query.definition.keys, besides: fixed + (hasErrors ? Self.errorColumns : []))
         self.keys = keys
         keysAreText = (try? CompiledFlow(query.definition, environment: FlowEnvironment(seed: 0)))?.keysAreText ?? []
         namedKeys = keys.indices.filter { index in
@@ -64,7 +69,8 @@ struct FlowRows {
 
     func table(as format: TableType) -> TableWriter {
         let described = keys + namedKeys.map { keys[$0] + "_name" } + (listsPorts ? Self.portColumns : [])
-        var table = TableWriter(format, columns: ["time"] + described + Self.figures)
+        let figures: [String] = Self.figures + (hasErrors ? Self.errorColumns : [])
+        var table = TableWriter(format, columns: ["time"] + described + figures)
         for (step, time) in times.map({ Timestamp.text($0) }).enumerated() {
             for one in series where step < one.flow.points.count {
                 let isRate = !one.flow.stepTotals.isEmpty
@@ -81,6 +87,7 @@ struct FlowRows {
                 table.cell(one.isOther)
                 table.cell(isRate ? one.flow.points[step] : nil)
                 table.cell(isRate ? one.flow.total(ofStep: step) : one.flow.points[step])
+                if hasErrors { for number in [one.flow.error, one.flow.upperBound] { table.cell(number) } }
             }
         }
         return table

@@ -28,6 +28,7 @@ extension Caveat {
         case .nothingFound(let bound): coded(.nothingFound, ["totalMax": bound])
         case .selectedByVolume: coded(.selectedByVolume)
         case .flowsWithoutRates: coded(.flowsWithoutRates)
+        case .unsupportedStatistic: coded(.missingPercentiles)
         case .onlyRepeats, .busiestLocation: coded(.onlyRepeats)
         case .downsampledCounts: coded(.downsampledCounts)
         case .missingPayload: coded(.missingPayload)

@@ -22,6 +22,7 @@ package enum Caveat: Sendable {
     case nothingFound(below: Double?)
     case selectedByVolume
     case flowsWithoutRates
+    case unsupportedStatistic
     case onlyRepeats
     /// The default mode has replaced `dedup`, which would miss the packets.
     case busiestLocation
@@ -88,6 +89,7 @@ package enum Caveat: Sendable {
         case .selectedByVolume:
             "flows were selected by their volume, so one with a larger value may be missing; increase n"
         case .flowsWithoutRates: "flows without the rate of any step are left out; use a shorter step"
+        case .unsupportedStatistic: "some values are unknown: the samples are too sparse for this statistic"
         case .onlyRepeats: "samples match only after the port at which their packets count"
         case .busiestLocation:
             "values may be too low: packets match only after the port at which they count, "

@@ -174,6 +174,7 @@ struct FlowQueryRun {
             guard agent == nil, let combined else { return all }
             let complete = flow(series, of: combined, divisor: divisor, coverage.limited(to: combinable, steps))
             all.points = complete.points
+            all.stepAccuracies = complete.stepAccuracies
             all.rate = complete.samples > 0 || all.samples == 0 ? complete.rate : nil
             return all
         }
@@ -198,7 +199,7 @@ struct FlowQueryRun {
             flow.range = flowMargins?[series].range(around: flow.total, resolution: margins.resolution)
             if flow.samples > 0 { result.flows.append(flow) }
         }
-        result.flows = result.flows.ordered { $0.total > $1.total }
+        result.flows = result.flows.ordered { $0.knownTotal ?? -.infinity > $1.knownTotal ?? -.infinity }
         guard function == .rate else { return result }
         // The other flows have different numbers of data sources: scale their sum to the sum of their means.
         let means = counted.sumOfRest.value
@@ -259,11 +260,15 @@ struct FlowQueryRun {
                 let isKnown = hasGap ? hasSamples && !isMoment : seconds > 0 && !isInterrupted
                 flow.points.append(isKnown ? points.value(index) / divisor / seconds : nil)
                 flow.stepTotals.append(points.value(index) / divisor)
+                flow.stepAccuracies.append(
+                    StepAccuracy(seconds: seconds, sampleSize: points[index].sampleSize.map { $0 / abs(divisor) }))
             } else {
-                flow.points.append(hasSamples ? points.value(index) : nil)
+                flow.points.append(hasSamples && points.isSupported(index) ? points.value(index) : nil)
             }
         }
         flow.total = sum.value(0) / divisor
+        flow.isTotalKnown = sum.isSupported(0)
+        flow.error = sum.errorOfPercentile(0)
         flow.samples = sum[0].samples
         flow.lastArrival = sum[0].lastArrival
         if function == .rate {

@@ -83,6 +83,14 @@ package struct HistoryFlowsQuery: Sendable {
     }
 }
 
+/// What the sampling error of a step's rate follows from.
+package struct StepAccuracy: Sendable {
+    /// The recorded part of the step.
+    package let seconds: Double
+    /// What a sample stands for: the variance of the step's total, divided by that total. nil without samples.
+    package let sampleSize: Double?
+}
+
 package struct HistoryFlow: Sendable {
     package var key = ""
     var packedKey: [UInt8] = []
@@ -90,6 +98,10 @@ package struct HistoryFlow: Sendable {
     package var place: Place?
     /// The sum of value × sampling rate. For a value with a function such as `avg:`, the result of that function.
     package var total = 0.0
+    /// False for a percentile or another statistic that the samples do not support. Its total only ranks the flow.
+    package var isTotalKnown = true
+    /// What an unknown total is below, with 95 % confidence; nil if that is unknown too.
+    package var upperBound: Double?
     /// The total per second of recorded time; nil for a value with a function.
     package var rate: Double?
     package var samples = 0
@@ -103,6 +115,10 @@ package struct HistoryFlow: Sendable {
     package var points: [Double?] = []
     /// The part of the total in each step. It is empty for a value with a function.
     package var stepTotals: [Double] = []
+    /// Of each point. It is empty for a value with a function.
+    package var stepAccuracies: [StepAccuracy] = []
+
+    package var knownTotal: Double? { isTotalKnown ? total : nil }
 
     // Any bytes are valid values.
     package var components: [PackedKey.Component] { PackedKey.components(unsafe packedKey.span.bytes) }

@@ -234,6 +234,22 @@ struct Tallies: Sendable {
                 : (Double(Tallies.hashesMax - 1) * 0x1p64 / Double(hashes[index][Tallies.hashesMax - 1])).rounded()
         }
     }
+
+    /// False for a percentile with too few samples.
+    func isSupported(_ index: Int) -> Bool {
+        guard case .percentile(let percentile) = function else { return true }
+        return percentile.confidenceBounds(sampleCount: items[index].samples) != nil
+    }
+
+    /// The larger side of a percentile's 95 % confidence interval, relative to it and to three decimal places.
+    func errorOfPercentile(_ index: Int) -> Double? {
+        guard case .percentile(let percentile) = function else { return nil }
+        let value: Double = value(index)
+        let bounds: [Percentile] = percentile.confidenceBounds(sampleCount: items[index].samples) ?? []
+        let margins: [Double] = bounds.map { abs(histograms[index].value(at: $0) - value) }
+        guard let margin = margins.max(), value != 0 else { return nil }
+        return (1000 * margin / abs(value)).rounded(.up) / 1000
+    }
 }
 
 extension Array where Element: BitwiseCopyable {

@@ -33,6 +33,13 @@ struct Tally: Sendable, BitwiseCopyable {
         return total > 0 ? (1960 * variance.squareRoot() / total).rounded(.up) / 1000 : nil
     }
 
+    /// What one sample of a rate stands for; nil for a sum of zero.
+    var sampleSize: Double? {
+        let total = abs(sum.value)
+        // Rounded, because the variance depends on the order of the samples in its last bits.
+        return total > 0 ? Double(Float(variance / total)) : nil
+    }
+
     /// Samples are selected twice: packets with probability 1/N by the agent, and whole datagrams with probability 1/W
     /// here. The Horvitz-Thompson estimator of the variance then has two terms: W(W-1)y² for a datagram whose samples
     /// sum to y, and W(1-1/N)x² for a sample that represents x.

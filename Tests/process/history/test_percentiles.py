@@ -1,0 +1,63 @@
+"""A percentile is given only where the samples support it, and its error includes the true value."""
+
+import csv
+import pathlib
+import random
+
+from weirtest import capture, check, datagram, equal
+from weirtest.history_samples import START, packet
+from weirtest.switches import replayed
+
+STEPS, STEP_SECONDS, SAMPLE_BITS = 20, 10, 8e6
+# The samples per second of each source.
+STEADY, SPARSE, RARE = "10.0.0.1", "10.0.0.2", "10.0.0.3"
+RATES = {STEADY: 40, SPARSE: 0.1, RARE: 0.01}
+
+
+def poisson_samples(path: pathlib.Path) -> pathlib.Path:
+    noise = random.Random(1)
+    sources: dict[int, list[int]] = {second: [] for second in range(STEPS * STEP_SECONDS + 2)}
+    for source, rate in enumerate(RATES.values(), 1):
+        time = 0.0
+        while (time := time + noise.expovariate(rate)) < len(sources):
+            sources[int(time)].append(source)
+    numbers = iter(range(1, 10**6))
+    batches = [(second, [packet(next(numbers), source) for source in one]) for second, one in sources.items()]
+    return capture(
+        path,
+        [(time, "10.9.0.1", datagram("10.9.0.1", time + 1, *samples, uptime=1000 * time)) for time, samples in batches],
+    )
+
+
+def test_percentiles_need_samples(directory: pathlib.Path) -> None:
+    with replayed(poisson_samples(directory / "a.pcap")) as server:
+        common = f"keys=ipsource&aggMode=sum&from={START}&to={START + 1000 * STEPS * STEP_SECONDS}"
+
+        def flows(value: str, step: int = STEP_SECONDS) -> dict[str, dict]:
+            found = server.json(f"/history/flows/ALL/json?{common}&value={value}&step={step}s")["flows"]
+            return {flow["key"]: flow for flow in found}
+
+        for value in "p95:bps", "p50:bps", "max:bps", "min:bps":
+            found = flows(value)
+            steady, truth = found.pop(STEADY), RATES[STEADY] * SAMPLE_BITS
+            check(
+                f"{value} is within its error",
+                abs(steady["total"] - truth) <= steady["error"] * steady["total"],
+                steady,
+            )
+            equal(f"{value} lists the sparse flows", sorted(found), [SPARSE, RARE])
+            for key, flow in found.items():
+                equal(f"{value} of {key} is unknown", (flow["total"], flow["error"]), (None, None))
+                check("and bounded", flow["upperBound"] > RATES[key] * SAMPLE_BITS, flow)
+        equal("shorter steps have too few samples", flows("p95:bps", 1)[STEADY]["total"], None)
+        check("a mean has only its error", flows("avg:bps")[SPARSE]["error"] > 0.25)
+
+        for layout in "series", "rows":
+            response = server.get(f"/history/flows/ALL/csv?{common}&value=p95:bps&step=10s&layout={layout}")
+            known = [(bool(row["total"]), bool(row["error"])) for row in csv.DictReader(response.text.splitlines())]
+            equal(f"the {layout} of CSV", known, [(True, True), (False, False), (False, False)])
+            check("a warning", "missing_percentiles" in str(response.headers))
+
+        for value, known_keys in {"p50:bytes": [STEADY, SPARSE], "p99:bytes": [STEADY], "p99.99:bytes": []}.items():
+            known = {key: (flow["total"], flow["error"]) for key, flow in flows(value).items() if flow["total"]}
+            equal(f"{value} of packets", known, dict.fromkeys(known_keys, (1000, 0)))
