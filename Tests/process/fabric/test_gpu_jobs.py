@@ -8,6 +8,7 @@ import pytest
 from weirtest import check, counters_sample, equal, opaque, serving, wait_equal
 from weirtest.captures import replay
 from weirtest.clusters import clustered
+from weirtest.defining import put
 from weirtest.gpu_jobs import fabric, jobs_of, near, simulate
 from weirtest.switches import interface, problems, replayed
 
@@ -41,6 +42,14 @@ def test_healthy_jobs(timestamps, directory):
             equal("a minute in bins of 50 ms", (bursts["step"], len(bursts["points"])), (50, 1200))
         equal("no warning at any time", warnings(server), [])
         check("metrics", 'sflow_jobs{status="running"} 3' in server.get("/prometheus/jobs/txt").text)
+
+        def count(site, more=""):
+            return server.json(f"/jobs/json?label.site={site}&from=-1m&to=-3s{more}")["count"]
+
+        for site in "ams", "fra":
+            put(server, "/label/all/json", {"switches": ["*"], "labels": {"site": site}})
+        wait_equal("today's labels on request", lambda: count("fra", "&labels=current"), 3, 30)
+        equal("jobs have the labels of their time", (count("ams"), count("fra")), (3, 0))
 
 
 def test_storage_without_host_agents(directory):

@@ -177,6 +177,35 @@ def test_paths_have_the_labels_of_their_time(directory):
         equal("the later one does not gain it", hops("blue"), (0, 0))
 
 
+def test_the_fabric_has_the_labels_of_its_time(directory):
+    """Two switches with a faulty link move to another site at the end of the capture."""
+    net = Network()
+    net.switches("a", "b")
+    net.cable(("a", 1), ("b", 1), (1, 2))
+    for seconds in range(0, 201, 20):
+        for switch in "ab":
+            net.poll(seconds, switch, 1, received=1000 * seconds, sent=1000 * seconds, errors=100 * seconds)
+    rule = {"switches": ["*"], "labels": {"site": "ams"}}
+    with replayed(net.write(directory / "moved.pcap")) as server:
+        put(server, "/label/all/json", rule)
+        put(server, "/label/all/json", rule | {"labels": {"site": "fra"}})
+
+        def found(site, more=""):
+            query = f"label.site={site}&from=-2m&to=-3s{more}"
+            return (
+                server.json(f"/fabric/map/json?{query}")["total"]["switchCount"],
+                len(server.json(f"/fabric/links/json?{query}")),
+                server.json(f"/incidents/json?{query}")["count"] > 0,
+            )
+
+        wait_equal("today's labels on request", lambda: found("fra", "&labels=current"), (2, 1, True), 30)
+        equal("the earlier site", found("ams"), (2, 1, True))
+        equal("the later site", found("fra"), (0, 0, False))
+        for interval, site in ("&from=-2m&to=-3s", "ams"), ("", "fra"):
+            groups = server.json(f"/fabric/map/json?groupBy=label.site{interval}")["groups"]
+            equal(f"the groups of the map{interval}", [group["labels"] for group in groups], [{"site": site}])
+
+
 def test_usage_by_label(directory):
     """The members of the LAG 3 take turns at 8 Mbit/s, and the port 4 has 16."""
     net, start = Network(), -CAPTURE_START % 3600

@@ -148,6 +148,56 @@ def test_total(directory, build):
         near("the total", flow["total"], site.packets)
 
 
+PUBLIC = "203.0.113.1"
+# sFlow's interface number for the device itself.
+INTERNAL = 0x3FFFFFFF
+
+
+def translate(site, has_agent, downloads):
+    """The firewall has the ports 1 outside and 2 inside. Without an agent, the routers beside it sample on ingress."""
+
+    def download(host):
+        remote = site.public()
+        outside, inside = site.frame(remote, PUBLIC, 52, 90, 91), site.frame(remote, f"10.1.0.{host}", 51, 92, host)
+        if has_agent:
+            return [("firewall", 1, 1, INTERNAL, outside), ("firewall", 2, INTERNAL, 2, inside)]
+        return [("border", 1, 1, 2, site.frame(remote, PUBLIC, 53, 80, 81)), ("switch", 48, 48, host, inside)]
+
+    def upload():
+        remote, host = site.public(), site.pick(1, 2)
+        inside, outside = site.frame(f"10.1.0.{host}", remote, 64, host, 92), site.frame(PUBLIC, remote, 63, 91, 90)
+        if has_agent:
+            return [("firewall", 2, 2, INTERNAL, inside), ("firewall", 1, INTERNAL, 1, outside)]
+        return [("switch", host, host, 48, inside), ("border", 2, 2, 1, outside)]
+
+    site.send(300, upload)
+    for host, count in downloads.items():
+        site.send(count, lambda host=host: download(host))
+
+
+def receivers(site, directory):
+    with replayed(site.write(directory / "site.pcap")) as server:
+        flows = server.json("/history/flows/ALL/json?keys=hostdestination&value=frames&aggMode=dedup")["flows"]
+    return {flow["key"]: flow["total"] for flow in flows}
+
+
+@pytest.mark.parametrize("has_agent", [True, False])
+def test_the_hosts_behind_a_nat_receive(directory, has_agent):
+    site = Site()
+    translate(site, has_agent, {1: 600, 2: 200})
+    rows = receivers(site, directory)
+    check("the public address is no receiver", PUBLIC not in rows, rows)
+    near("the first host", rows.get("10.1.0.1", 0), 600_000)
+    near("the second host", rows.get("10.1.0.2", 0), 200_000)
+
+
+def test_a_flood_that_ends_at_a_nat_is_not_hidden(directory):
+    site = Site()
+    translate(site, True, {1: 300})
+    site.send(900, lambda: [("firewall", 1, 1, INTERNAL, site.frame(site.public(), PUBLIC, 52, 90, 91))])
+    check("the public address has the flood", receivers(site, directory).get(PUBLIC, 0) >= 900_000)
+
+
 def test_an_interruption_leaves_other_times_certain(directory):
     site = Site()
 

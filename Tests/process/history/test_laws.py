@@ -1,12 +1,13 @@
 """Random networks obey the laws of weirtest/laws, and the laws notice faults that are planted in the responses."""
 
+import json
 import math
 import re
 
 import pytest
 from weirtest import Rest, check, equal
 from weirtest.inputs import input_file
-from weirtest.laws import check_laws, counters, intervals, peaks, rows, scopes
+from weirtest.laws import check_laws, counters, intervals, paths, peaks, rows, scopes
 from weirtest.laws.servers import cluster_trial, generated, server_trial
 from weirtest.laws.trial import Trial
 
@@ -62,6 +63,24 @@ def test_an_exit_without_samples_is_not_idle(directory):
         equal("the upper bound", sent.whole.high, math.inf)
         check("the warning names the port", "border29 swp2 sends" in sent.warning, sent)
         check("the other direction is known", received.whole.total and "sends" not in received.warning, received)
+
+
+@pytest.mark.parametrize("seed", [100_047, 2_000_047])
+def test_bonded_servers(directory, seed):
+    """One switch of an MLAG has no agent. In the second network, some servers have one."""
+    with server_trial(generated(seed, directory)) as trial:
+        packets = json.loads((directory / f"{seed}.json").read_text())["packets"]
+        total = trial.flows(value="frames").whole
+        check("the total is near the truth", abs(total.total - packets) < 0.1 * packets, (total, packets))
+        scopes.check_scopes(trial, counters.Ports(trial))
+        obeys("labelled ports", trial, {"scope"})
+
+
+@pytest.mark.parametrize("seed", [100_105, pytest.param(2_000_042, marks=pytest.mark.exhaustive)])
+def test_servers_are_hops_of_their_own(directory, seed):
+    with server_trial(generated(seed, directory)) as trial:
+        paths.check_paths(trial)
+        obeys("paths", trial, {"path"})
 
 
 def test_planted_faults():

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from .figures import amount
+from .figures import Figure, amount
 from .trial import Trial
 
 PAIRS_MAX = 3
@@ -42,10 +42,18 @@ def contradicted_hops(trial: Trial, verdict: dict[str, Any]) -> Iterator[str]:
     for agent in sorted(recent.keys() - {hop["agent"] for hop in hops} - trial.servers()):
         if sampled[agent].is_precise:
             yield f"{agent} has sampled the flow and is no hop"
+
+    def of_hop(hop: dict[str, Any]) -> Figure | None:
+        """A switch can be two hops, as through the peer link of an MLAG. Each has the samples of its own inputs."""
+        inputs = [branch.get("input", {}).get("ifindex") for branch in hop["branches"]]
+        if sum(other["agent"] == hop["agent"] for other in hops) == 1 or not all(inputs):
+            return sampled.get(hop["agent"])
+        at_inputs = f"({verdict['filter']})&inputifindex={','.join(inputs)}"
+        return trial.flows(**query | {"filter": at_inputs}).rows.get(hop["agent"])
+
     # Switches with the same number are alternatives, so they share the flow.
     for number in sorted({hop["hop"] for hop in hops}):
-        agents = {hop["agent"] for hop in hops if hop["hop"] == number}
-        rows = [sampled[agent] for agent in agents if agent in sampled]
+        rows = [row for hop in hops if hop["hop"] == number and (row := of_hop(hop))]
         carried = sum(row.total for row in rows)
         least = carried - math.hypot(*(row.noise for row in rows))
         if len(rows) > 1 and least > CARRIED_FACTOR_MAX * flow.high + flow.noise:
