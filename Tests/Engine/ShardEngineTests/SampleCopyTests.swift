@@ -111,6 +111,23 @@ import Testing
         #expect(sender.view()?.agent.sharedBy.count == 2)
     }
 
+    @Test func twoDevicesHaveAnEqualIdlePort() {
+        for second: UInt32 in 1...50 {
+            sender.wait(1)
+            for device: UInt32 in 1...2 {
+                let number: UInt32 = device * 1_000_000 + 2 * second
+                send([sample(second, from: device)], from: device, number: number, second: second)
+                send([.counters(second, .port(2), [.interface(2)])], from: device, number: number + 1, second: second)
+            }
+        }
+        #expect(counted == 100 && sender.view()?.agent.sharedBy.count == 2)
+    }
+
+    @Test func reorderingAloneRemembersNothing() {
+        for number: UInt32 in [1, 2, 4, 3, 5, 8, 6, 7] { send([sample(number)], number: number, second: number) }
+        #expect(counted == 8 && sender.view()?.agent.recentSamples == nil)
+    }
+
     @Test func restartsAndReordering() {
         for _ in 1...4 {
             for number: UInt32 in [1, 2, 4, 3, 5, 6, 7, 8, 9, 10] {

@@ -155,10 +155,13 @@ extension InstanceTable {
     mutating func observe(
         _ number: UInt32, at place: Int, subAgentRun: UInt32, datagramIsLate: Bool
     ) -> SequenceVerdict {
-        if series[place].sequence.mayRepeat(number) { hasRepeatedNumber = true }
+        let mayRepeat = series[place].sequence.mayRepeat(number)
         let verdict = series[place].observe(number, subAgentRun: subAgentRun, datagramIsLate: datagramIsLate)
         if verdict != .inOrder {
             var new = losses(of: place)
+            // Reordering alone must not cost the memory for recognizing copies.
+            let fillsGap = verdict == .late && new.lost > 0
+            if mayRepeat, !fillsGap { hasRepeatedNumber = true }
             new.note(verdict, isTracked: series[place].isTracked)
             setLosses(new, of: place)
         }

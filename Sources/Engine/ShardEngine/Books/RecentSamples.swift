@@ -44,6 +44,7 @@ final class RecentSamples {
     /// A copy may be this much later than its original, unless there are too many samples. Unit: nanoseconds.
     private static let generationLength: Int64 = 30_000_000_000
     private static let generationCountMax: Int = 16_384
+    private static let regularDatagramsMin: UInt32 = 16
     /// Without a repeated number, the samples are forgotten after this time. Unit: nanoseconds.
     private static let lifetime: Int64 = 150_000_000_000
     /// A device may buffer the samples for each collector separately. Unit: milliseconds.
@@ -90,6 +91,9 @@ final class RecentSamples {
     }
 
     private func isCopy(_ sample: NumberedSample, in datagram: Origin, of original: Origin) -> Bool {
+        // Two devices may have equal counters at an idle port, but not at all others.
+        let isRegular: Bool = hasFoundCopies || serial &- irregularSerial >= Self.regularDatagramsMin
+        guard sample.key.kind != .counter || isRegular else { return false }
         let step: UInt32 = datagram.number &- original.number
         guard datagram.source == original.source, step <= windowNumbers else { return true }
         // The same datagram again is a duplicate or a restart, which its stream decides. Later ones of that stream may
