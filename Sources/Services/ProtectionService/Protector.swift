@@ -10,6 +10,7 @@ package import Clocks
 internal import Definitions
 internal import EventLogs
 internal import FloodSampling
+internal import History
 package import Logging
 internal import Packets
 package import Protection
@@ -53,6 +54,7 @@ package actor Protector {
     /// The changes in progress.
     private var busy: [Lane: Task<Void, Never>] = [:]
     private var links = Links()
+    private var formerlyWrongRates = FormerlyWrongRates()
     private var baselinePersistence = BaselinePersistence()
     /// Whether a replay waits for the polls.
     private(set) var playsCapture = false
@@ -110,7 +112,9 @@ package actor Protector {
         // The policy may have changed while the shards were answering.
         _ = currentDetector(at: now)
         detector.suspension = dependencies.mitigationObstacle()
-        let events = detector.observe(samples, at: now, isComplete: isComplete, hasDatagrams: received != datagrams)
+        let marked = formerlyWrongRates.suspecting(
+            samples, known: dependencies.queries.history.rateCorrections, at: now)
+        let events = detector.observe(marked, at: now, isComplete: isComplete, hasDatagrams: received != datagrams)
         datagrams = received
         await dependencies.logEvents(
             events.map { ThresholdEvent($0, at: instant.nanoseconds, entry: entry(of: $0.attack.key)) })

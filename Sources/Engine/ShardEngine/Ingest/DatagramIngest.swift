@@ -193,7 +193,12 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         tallied = nil
         isRateSuspected = false
         guard let dataSource = complete(&sample) else { return }
-        if isTapped { tapped = (sample, dataSource) }
+        if isTapped {
+            // Labels need a lower role than protection, so a stated rate must not make ordinary traffic an attack.
+            var capped = sample
+            capped.samplingRate = min(sample.samplingRate, tallied?.reportedRate ?? .max)
+            tapped = (capped, dataSource)
+        }
         isIngress = sample.direction == .ingress
         findHosts(at: sample.port ?? 0)
     }

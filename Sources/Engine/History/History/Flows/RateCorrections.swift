@@ -1,7 +1,7 @@
 // Corrects the samples that were recorded with a wrong sampling rate before their shard had found the true one.
 
 package import AgentRecords
-internal import Bytes
+package import Bytes
 package import QueryScope
 internal import SFlow
 internal import Synchronization
@@ -16,6 +16,12 @@ package final class KnownRateCorrections: Sendable {
     /// - Parameter suspected: they change no total, but lower its range.
     package func publish(decided: [RateCorrection], suspected: [RateCorrection]) {
         lists.withLock { $0 = (decided, suspected) }
+    }
+
+    /// The lowest reported rate of each agent that has ever been found too high.
+    package var lowestWrongRates: [IPAddress: UInt32] {
+        let wrong: [RateCorrection] = lists.withLock { $0.decided }.filter { $0.trueRate < $0.reportedRate }
+        return Dictionary(wrong.map { ($0.port.agent, $0.reportedRate) }, uniquingKeysWith: min)
     }
 
     /// Whether a rate at one of these agents is suspected in this interval.
