@@ -25,6 +25,8 @@ package struct OwnSwitchNames: Sendable {
     func check(_ name: String?, for agent: IPAddress, replacing old: DefinitionSet) throws(DefinitionError) {
         guard let name, name != old.assignedNames[agent]?.name else { return }
         guard let other = agents[name.lowercased()]?.first(where: { $0 != agent }) else { return }
-        throw DefinitionError(.badValue, at: "name", "\(other) already has the name \(shown(name))")
+        let advice: String =
+            "if that switch was replaced, remove it from the topology and DELETE /inventory/switch/\(other)/json"
+        throw DefinitionError(.badValue, at: "name", "\(other) already has the name \(shown(name)); \(advice)")
     }
 }

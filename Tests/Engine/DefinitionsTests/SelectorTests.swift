@@ -171,6 +171,6 @@ struct SelectorTests {
         }
         try apply(to: "10.0.0.1")
         let error: DefinitionError? = #expect(throws: DefinitionError.self) { try apply(to: "10.0.0.2") }
-        #expect(error?.description == #"name "10.0.0.2": name: 10.0.0.1 already has the name "Leaf""#)
+        #expect(error?.description.hasPrefix(#"name "10.0.0.2": name: 10.0.0.1 already has the name "Leaf""#) == true)
     }
 }
