@@ -3,7 +3,8 @@
 import json
 import struct
 
-from weirtest import capture, check, command, counters_sample, datagram, equal, framed, opaque
+from security.accounts import command
+from weirtest import capture, check, counters_sample, datagram, equal, framed, opaque
 from weirtest.switches import frame, interface, problems, replayed
 
 AGENT, COLLECTOR = "10.9.0.1", "10.9.9.1"
@@ -50,13 +51,13 @@ def test_a_wrong_rate_is_corrected(directory):
         check("with a warning", "sampling_mismatch" in warnings, warnings)
         attacks = server.json("/protection/attacks/json")
         check("the attack says so", "the rate is uncertain" in str(attacks), attacks)
-        equal("and is not mitigated", server.json("/bgp/flowspec/json"), {})
+        equal("and is not mitigated", server.json("/bgp/flow/json"), {})
 
     with replayed(capture(directory / "decided.pcap", feed(range(201), content)), *define) as server:
         flow, warnings = total(server, 200)
         check("the history is corrected from its start", abs(flow["rate"] / BITS - 1) < 0.02, flow)
         check("without a warning", "sampling_mismatch" not in warnings, warnings)
-        equal("nothing is mitigated", server.json("/bgp/flowspec/json"), {})
+        equal("nothing is mitigated", server.json("/bgp/flow/json"), {})
         evidence = [one["evidence"] for one in problems(server) if one["kind"] == "sampling_mismatch"]
         equal("the problem has the rate", [one["correctedSamplingRate"] for one in evidence], [TRUE_RATE])
         report = doctor(server)
