@@ -85,7 +85,7 @@ def test_an_empty_selector_is_rejected(directory):
             ("/definitions/json", {"mutes": {"b": mute}}, "switches: is empty"),
             ("/flow/a/json", {"value": "bytes", "match": ""}, "match: is empty"),
             ("/flow/a/json", {"value": "bytes", "match": "src 10.0.0.1/8"}, "without host bits"),
-            ("/workloads/a/json", {"addresses": ["10.0.0.1/8"]}, "has host bits set"),
+            ("/workload/a/json", {"addresses": ["10.0.0.1/8"]}, "has host bits set"),
         ]:
             response = server.ask(path, "PUT", body=json.dumps(body))
             check(path, response.status == 400 and message in response.text, response.text)

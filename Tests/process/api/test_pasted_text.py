@@ -15,7 +15,7 @@ def test_duplicate_names(directory):
     done = command("serve", "--define", directory / "define.json", "--check")
     check("a file", done.returncode == 1 and message in done.stderr, done.stderr)
     with serving(*LOOPBACK) as server:
-        for path in ["/topology/json", "/topology/import/json", "/definitions/json", "/mute/json", "/workloads/a/json"]:
+        for path in ["/topology/json", "/topology/import/json", "/definitions/json", "/mute/json", "/workload/a/json"]:
             response = server.ask(path, "PUT", body=TOPOLOGY)
             check(path, response.status == 400 and message in response.json["error"]["message"], response.text)
 
