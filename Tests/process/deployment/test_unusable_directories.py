@@ -66,9 +66,8 @@ def test_owner_changes_while_running(directory):
     data = directory / "data"
     data.mkdir()
     os.chown(data, NOBODY, NOBODY)
-    with serving(
-        "--sflow-port", "0", "--data-dir", data, user=NOBODY, group=NOBODY, extra_groups=[], cwd="/"
-    ) as server:
+    options = ["--sflow-port", "0", "--data-dir", data, "--anonymous-read"]
+    with serving(*options, user=NOBODY, group=NOBODY, extra_groups=[], cwd="/") as server:
         os.chown(data / "history", 0, 0)
         send(server, 1, 10)
         owner = f"{data}/history (owner root"

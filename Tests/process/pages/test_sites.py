@@ -11,7 +11,7 @@ import pytest
 from weirtest import check, equal, framed, wait_until, weir
 from weirtest.console import Console
 from weirtest.faults import simulate_faults
-from weirtest.switches import Network, replayed
+from weirtest.switches import Network, frame, replayed
 
 from pages.support import done, near, number
 
@@ -314,3 +314,19 @@ def test_partial_data(browser, directory):
         console.settle()
         check("a warning ends with its cause", "topology" not in console.text(".accuracy"))
         equal("no errors in the browser", console.page.console, [])
+
+
+@pytest.mark.exhaustive
+def test_drops_by_hosts(browser, directory):
+    net, acl, tcp_old_data = Network(), 258, 342
+    net.receive("edge", 1, frame(1, 2), output=2, times=range(60))
+    for seconds in range(60):
+        net.notify(seconds, "edge", 1, acl)
+        net.notify(seconds, "web", 2, tcp_old_data)
+    with replayed(net.write(directory / "hosts.pcap")) as server:
+        console = Console(browser.page(), f"http://127.0.0.1:{server.http}/")
+        for page, of_network in ("drops.html?", "#details"), ("host.html?address=10.2.0.1&", "#drops"):
+            console.open(f"{page}from=-1m")
+            console.wait_text("#by-hosts", "tcp_old_data")
+            console.wait_text(of_network, "acl")
+            check(f"{page} separates them", "tcp_old_data" not in console.text(of_network), console.text(of_network))
