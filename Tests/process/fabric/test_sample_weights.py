@@ -1,4 +1,4 @@
-"""Samples that stand for too much count with their true weight: in totals, in DDoS detection, and after a restart."""
+"""Samples that stand for too much count with their true weight: in totals, and in DDoS detection."""
 
 import json
 import struct
@@ -47,7 +47,8 @@ def test_a_wrong_rate_is_corrected(directory):
 
     with replayed(capture(directory / "undecided.pcap", feed(range(81), content)), *define) as server:
         flow, warnings = total(server, 80)
-        check("until it is decided, the range has both", flow["range"][0] < BITS < 5.9 * BITS < flow["range"][1], flow)
+        low, high = (bound / (80 * BITS) for bound in flow["range"])
+        check("until it is decided, the range has both", 0.7 < low < 1 and high > 5.9, flow)
         check("with a warning", "sampling_mismatch" in warnings, warnings)
         attacks = server.json("/protection/attacks/json")
         check("the attack says so", "the rate is uncertain" in str(attacks), attacks)

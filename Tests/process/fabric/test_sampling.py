@@ -30,6 +30,11 @@ class Agent:
     silence: range = range(0)
     wrong_during: collections.abc.Container = range(SECONDS + 1)
     restart: int = 0
+    is_corrected: bool = False
+
+    @property
+    def has_warning(self) -> bool:
+        return bool(self.expected) and not self.is_corrected
 
 
 AGENTS = {
@@ -42,10 +47,10 @@ AGENTS = {
     "samples name the LAG": Agent(directions=("out",), names_a_lag=True),
     "segmentation offload": Agent(directions=("in",), packets_per_sample=3),
     "briefly wrong": Agent(declared=1000, wrong_during=range(80, 120)),
-    "rate too high": Agent(("in", "out"), declared=200),
+    "rate too high": Agent(("in", "out"), declared=200, is_corrected=True),
     "rate of one": Agent(("in",), directions=("in",), declared=1),
-    "wrong rate and lost datagrams": Agent(("out",), directions=("out",), declared=400, loss=0.2),
-    "wrong rate at a LAG": Agent(("in",), directions=("in",), declared=400, names_a_lag=True),
+    "wrong rate and lost datagrams": Agent(("out",), directions=("out",), declared=400, loss=0.2, is_corrected=True),
+    "wrong rate at a LAG": Agent(("in",), directions=("in",), declared=400, names_a_lag=True, is_corrected=True),
     "rate-limited": Agent(("in",), directions=("in",), samples_per_second=2),
     "reversed": Agent(("reversed",), is_reversed=True),
     "reversed, ingress only": Agent(("reversed",), directions=("in",), is_reversed=True),
@@ -100,7 +105,7 @@ def test_samples_and_counters(directory):
         def is_flagged(address):
             return "disagree" in server.get(f"/history/flows/{address}/json").headers.get("warning", "")
 
-        flagged = [bool(agent.expected) for agent in AGENTS.values()]
+        flagged = [agent.has_warning for agent in AGENTS.values()]
         wait_equal("the flows of those agents have a warning", lambda: list(map(is_flagged, names)), flagged)
         for address, name in names.items():
             comparison = server.get(f"/history/compare/{address}/json?from=-60s&aggMode=max")
@@ -108,7 +113,7 @@ def test_samples_and_counters(directory):
             for response, status in (comparison, comparison.json), (hops, hops.json["history"]):
                 texts = [status.get("warnings"), response.headers.get_all("warning")]
                 stated = ["disagree" in str(text) for text in texts]
-                equal(f"so have comparisons and paths: {name}", stated, [bool(AGENTS[name].expected)] * 2)
+                equal(f"so have comparisons and paths: {name}", stated, [AGENTS[name].has_warning] * 2)
                 check("which are then not complete", not (stated[0] and status["complete"]), status)
     of = {
         name: [problem for problem in found if problem["location"]["agent"] == address]
@@ -126,6 +131,8 @@ def test_samples_and_counters(directory):
         all(180 < problem["evidence"]["sampledPercent"] < 220 for problem in of["rate too high"]),
         of["rate too high"],
     )
+    rates = [problem["evidence"]["correctedSamplingRate"] for problem in of["rate too high"]]
+    check("and the true rate", all(0.9 < rate / RATE < 1.1 for rate in rates), rates)
     check("the cause", all("drops samples" in problem["summary"] for problem in of["rate-limited"]), of["rate-limited"])
     states = {(names[one["location"]["agent"]], one["state"]) for one in symptoms if one["kind"] == "sampling_mismatch"}
     equal(
