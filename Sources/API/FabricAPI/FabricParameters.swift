@@ -33,10 +33,8 @@ extension RouteRequest {
     /// The value of a parameter as an address or a prefix; nil if it is missing or something else.
     func network(_ name: String) throws -> AddressPrefix? {
         guard let text = text(name) else { return nil }
-        if let network = AddressPrefix.network(ofMistyped: text) {
-            throw HTTPProblem.invalidParameter(
-                name,
-                "\(name)=\(text) has host bits set; write \(network) for the network, or the address without a length")
+        if let problem = AddressPrefix.hostBitsProblem(in: text) {
+            throw HTTPProblem.invalidParameter(name, "\(name): \(problem)")
         }
         return AddressPrefix(text)
     }

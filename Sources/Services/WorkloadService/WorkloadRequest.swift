@@ -193,9 +193,11 @@ package struct WorkloadRequest: Sendable {
     private func time(_ value: JSONValue?, _ member: String) throws -> Int64? {
         guard let value else { return nil }
         guard case .number(let number) = value, (0...WorkloadRequest.millisecondsMax).contains(number) else {
-            throw invalid("\(member): expected epoch milliseconds before the year 2100")
+            throw invalid("\(member): expected epoch milliseconds or seconds before the year 2100")
         }
-        return Int64(number) * Workload.millisecond
+        // As milliseconds, such a number would be in January or February 1970.
+        let isInSeconds: Bool = (1e9...WorkloadRequest.millisecondsMax / 1e3).contains(number)
+        return Int64(isInSeconds ? number * 1e3 : number) * Workload.millisecond
     }
 
     /// As in Prometheus, an empty label is an absent one.

@@ -23,7 +23,7 @@ def test_refused_and_understood_parameters(directory: pathlib.Path) -> None:
         ("/history/usage/ALL/csv?groupBy=", "groupBy", "empty"),
         ("/incidents/json?agent=", "agent", "empty"),
         ("/fabric/path/json?source=&destination=10.2.0.1", "source", "empty"),
-        ("/fabric/path/json?source=10.1.0.1/16", "source", "write 10.1.0.0/16"),
+        ("/fabric/path/json?source=10.1.0.1/16", "source", "or 10.1.0.0/16 for the network"),
         ("/fabric/verdict/json?destination=2001:db8::1/32", "destination", "host bits"),
         ("/fabric/drops/json?destination=10.1.0.1/8", "destination", "host bits"),
         ("/fabric/verdict/json?source=10.1.0.0/33", "source", "prefix length"),
@@ -42,7 +42,10 @@ def test_refused_and_understood_parameters(directory: pathlib.Path) -> None:
         equal("the sources", len(flows), 4)
         equal("epoch seconds", server.json(f"{path}&from={CAPTURE_START}&to={CAPTURE_START + 20}")["flows"], flows)
         equal("jQuery's parameter", server.json(f"{path}&{between(0, 20)}&filter=&_=1")["flows"], flows)
-        equal("is no filter", len(server.json("/table/10.0.0.3/ifindex/json?_=1")), 2)
+        workload = {"addresses": ["10.1.0.1"], "start": CAPTURE_START}
+        server.ask("/workload/job/json", "PUT", body=json.dumps(workload))
+        equal("a workload's start in seconds", server.json("/workload/job/json")["start"], 1000 * CAPTURE_START)
+        equal("jQuery's parameter is no filter", len(server.json("/table/10.0.0.3/ifindex/json?_=1")), 2)
 
 
 def test_an_ipv6_agent_in_any_notation() -> None:

@@ -104,12 +104,6 @@ package struct WorkloadRoutes: Sendable {
                 "another workload still has one of these addresses; "
                     + "its traffic counts for the later one, in all VRFs and at all agents")
         }
-        if changes.contains(where: { (1_000_000_000..<10_000_000_000).contains(($0.start ?? 0) / Workload.millisecond) }
-        ) {
-            request.warnings.add(
-                .timeInSeconds, "start is a time in 1970: the unit is milliseconds, not seconds", ["parameter": "start"]
-            )
-        }
         if let start = changes.filter({ $0.hosts?.isEmpty == false }).compactMap(\.start).min() {
             await hosts.catchUp(
                 to: start, hasNewHosts: !changes.flatMap { $0.hosts ?? [] }.allSatisfy(before.isAssigned))
