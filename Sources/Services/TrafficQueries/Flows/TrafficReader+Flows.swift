@@ -63,7 +63,7 @@ extension TrafficReader {
             total = try await totalOfSamples(of: everyHop).adding(.repeatedPackets)
         }
         var counted = total.counted
-        counted.definition = query.definition
+        if counted.definition.keys.isEmpty { counted.definition = query.definition }
         counted.definition.traits = try await traits(for: [query.definition], in: query.interval)
         let export = try await history.samples(
             of: counted, total: total.result, since: baseline, as: format, columns: columns)
@@ -73,8 +73,9 @@ extension TrafficReader {
     private func totalOfSamples(of query: HistoryFlowsQuery) async throws -> TrafficResult {
         try await downloading.flows(history.endingNow(query)) { counted in
             var total: HistoryFlowsQuery = counted.totalOfSamples
-            // The keys decide where a packet counts if it gets one of them on the way.
-            if total.definition.keys.isEmpty, counted.mode == .dedup { total.definition = counted.definition.selection }
+            guard total.definition.keys.isEmpty, counted.mode == .dedup else { return [total] }
+            // The keys decide where a packet counts if it gets one of them on the way, or a NAT changes it.
+            total.definition = counted.groupsByReceivingHost ? counted.definition : counted.definition.selection
             return [total]
         }[0]
     }
