@@ -50,7 +50,8 @@ extension TrafficReader {
 extension AgentSelector {
     fileprivate var isSingleAgent: Bool {
         guard case .listed(let addresses, let names) = base else { return false }
-        return addresses.count + names.count == 1
+        // A name remains in the list beside its current address.
+        return max(addresses.count, names.count) == 1
     }
 }
 
