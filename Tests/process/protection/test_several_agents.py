@@ -1,5 +1,6 @@
 """Floods that several routers sample, without a topology: each packet counts once."""
 
+import contextlib
 import json
 import random
 import socket
@@ -8,9 +9,10 @@ import struct
 import pytest
 from weirtest import check, equal, wait_until
 from weirtest.clusters import clustered
+from weirtest.floods import Border, Flood
 from weirtest.switches import Network, mac, replayed
 
-from .support import SERVER, ever_seen, ongoing, policy, report
+from .support import ever_seen, ongoing, policy, put, report
 
 pytestmark = pytest.mark.timeout(120)
 
@@ -18,7 +20,6 @@ THRESHOLD = 20_000
 ATTACK = "ntp_192.0.2.7"
 BORDERS = "abcd"
 # A path has, for each hop, the switch, its input port and the number of routers before it.
-ONE_ROUTER = [[("a", 1, 0)]]
 PARALLEL = [[(name, 1, 0)] for name in BORDERS]
 WITH_CORE = [[(name, 1, 0), (f"core{number % 2}", 1 + number, 1)] for number, name in enumerate(BORDERS)]
 SERIES = [[(name, 1, number) for number, name in enumerate(BORDERS)]]
@@ -40,6 +41,8 @@ def flood(paths, factor, ttls="equal", times=(2, 12), is_two_way=False):
     """NTP from spoofed sources, at a multiple of the threshold. Every hop samples independently."""
     draw, network, victim = random.Random(1), Network(), socket.inet_aton("192.0.2.7")
     hops = [hop for path in paths for hop in path]
+    # The routers that a reply has passed before each hop.
+    behind = [len(path) - index for path in paths for index in range(len(path))]
     for seconds in range(20):
         network.switches(*dict.fromkeys(name for name, _, _ in hops), seconds=seconds)
     for number, (name, port, routers) in enumerate(hops):
@@ -49,7 +52,7 @@ def flood(paths, factor, ttls="equal", times=(2, 12), is_two_way=False):
             header = udp((100 + number, number), TTLS[ttls](draw) - routers, remote, victim, (123, 5000))
             network.receive(name, port, header, output=6, times=[seconds])
             if is_two_way:
-                header = udp((200 + number, 300 + number), 63, victim, remote, (5000, 443))
+                header = udp((200 + number, 300 + number), 64 - behind[number], victim, remote, (5000, 443))
                 network.receive(name, 6, header, output=port, times=[seconds - times[0]])
     return network
 
@@ -64,18 +67,17 @@ def check_total(attack):
     check("the rate is the total", 2.5 < attack["peak"]["packets"] / THRESHOLD < 3.7, attack["peak"])
 
 
-def test_four_routers_are_like_one(directory):
-    with replayed(*options(directory, flood(ONE_ROUTER, 3), hold=3)) as server:
-        [alone] = report(server)["past"]
+def test_four_routers_are_added(directory):
+    with replayed(*options(directory, flood(PARALLEL, 3), hold=3, aggMode="sum")) as server:
+        [summed] = report(server)["past"]
     with replayed(*options(directory, flood(PARALLEL, 3), hold=3)) as server:
         [attack] = report(server)["past"]
         [tried] = server.ask("/history/protection/json?from=-1m", "POST").json["attacks"]
     check_total(attack)
     check_total(tried)
     equal("it is mitigated", [step["action"] for step in attack["actions"]], ["discard", "none"])
-    # The two captures have other samples.
-    check("as early", attack["began"] < alone["began"] + 500, (attack["began"], alone["began"]))
-    check("as long", abs(attack["ended"] - alone["ended"]) < 1000, (attack["ended"], alone["ended"]))
+    for member in ["began", "ended", "peak"]:
+        equal(f"{member} as with aggMode sum", attack[member], summed[member])
 
 
 def test_core_is_not_added(directory):
@@ -83,9 +85,9 @@ def test_core_is_not_added(directory):
         check_total(ongoing(server)[ATTACK])
 
 
-@pytest.mark.parametrize("ttls", TTLS)
-def test_routers_in_series(directory, ttls):
-    with replayed(*options(directory, flood(SERIES, 0.75, ttls, times=(2, 20)))) as server:
+@pytest.mark.parametrize(("ttls", "is_two_way"), [("equal", True), ("varied", False), ("random", False)])
+def test_routers_in_series(directory, ttls, is_two_way):
+    with replayed(*options(directory, flood(SERIES, 0.75, ttls, (2, 20), is_two_way))) as server:
         equal("no attack", ever_seen(server), [])
 
 
@@ -101,9 +103,20 @@ def test_without_history(directory):
         equal("the limit is reported", (ever_seen(server), report(server)["perAgent"]), ([], True))
 
 
-def test_cluster(directory):
-    path, *define = options(directory, flood(PARALLEL, 3, times=(2, 20)))
-    with clustered(workers=2, options=define) as cluster:
-        cluster.add_ingest("ingest-1", "--replay", path, *SERVER[-2:])
-        attack = wait_until("the attack", lambda: ongoing(cluster.front).get(ATTACK), 30)
+class Router(Border):
+    """Has a MAC address of its own."""
+
+    def encoded(self, header, size):
+        return super().encoded(bytes([2, 0]) + socket.inet_aton(self.agent) + header[6:], size)
+
+
+def test_cluster():
+    with clustered(workers=2) as cluster, contextlib.ExitStack() as stack:
+        put(cluster.front, "/protection/json", policy(hold=60, mode="ask"))
+        port = int(cluster.add_ingest("ingest-1", "--sflow-port", "0").ready["sflow"])
+        for number in range(1, 5):
+            router = Router(port, [Flood("ntp", "192.0.2.7", 0.75 * THRESHOLD)], agent=f"10.88.0.{number}", seed=number)
+            router.start()
+            stack.callback(router.stop)
+        attack = wait_until("the attack", lambda: ongoing(cluster.front).get(ATTACK), 60)
         check("above the threshold", attack["peak"]["packets"] > THRESHOLD, attack["peak"])
