@@ -50,7 +50,7 @@ package struct EventRoutes: Sendable {
 
     private static let contract =
         """
-        Newest first. A client that passes the last ID it has seen receives every entry, or status 410 if some that it selects \
+        Newest first. A client that passes the last ID it has seen receives every numbered entry, or status 410 if some that it selects \
         were discarded before it read them. The ID -1 never fails, and begins at the older retained entries. IDs start at 0, \
         increase by one and reset when the server restarts; an ID larger than the newest is treated as -1. In a cluster, IDs continue \
         after a leader failover, with a gap if the new leader missed entries, and are never reused. If there is nothing newer, the \

@@ -325,7 +325,8 @@ async function update(signal) {
   portTable.show(ports);
   byId('optics').hidden = !ports.some((port) => port.lanes?.length);
   laneTable.show(ports.flatMap((port) => lanesOf(link, port)).sort((a, b) => laneRank(a) - laneRank(b)));
-  const [events, recorded] = await Promise.all([eventsInRange(scope, signal), showRecorded(link, signal)]),
+  const withSymptoms = { ...scope, brief: false };
+  const [events, recorded] = await Promise.all([eventsInRange(withSymptoms, signal), showRecorded(link, signal)]),
     { incidents } = events;
   const checks = known ? await checksInRange(signal) : {}, { findings = [] } = checks;
   byId('incidents').hidden = incidents.length === 0;

@@ -21,7 +21,7 @@ import { range, setServerTime } from './time-range.js';
  */
 /** @typedef {{time: number, method: string, path: string, user?: string}} Change */
 /** @typedef {{incidents: Incident[], changes: Change[], count: number, complete: boolean, durable?: boolean}} Events */
-/** @typedef {{agent?: string | string[], ifindex?: string | string[]}} Scope */
+/** @typedef {{agent?: string | string[], ifindex?: string | string[], brief?: boolean}} Scope */
 
 export const incidentsMax = 500;
 
@@ -32,7 +32,7 @@ export async function loadServerTime(signal) {
 
 /** @param {Scope} scope */
 export const eventsPath = (scope) =>
-  withQuery('incidents/json', { ...scope, ...range.parameters, brief: true, maxIncidents: incidentsMax });
+  withQuery('incidents/json', { brief: true, ...scope, ...range.parameters, maxIncidents: incidentsMax });
 
 /**
  * @param {Scope} scope
