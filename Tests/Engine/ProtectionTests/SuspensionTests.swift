@@ -1,6 +1,7 @@
 // Automatic mitigation while the samples could be forged.
 
 import Bytes
+import FloodSampling
 import Testing
 
 @testable import Protection
