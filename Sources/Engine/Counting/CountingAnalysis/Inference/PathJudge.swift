@@ -70,7 +70,11 @@ struct PathJudge {
         if isServer(hop) || isServer(entry) { return verdict(withServer: hop, entry) }
         // The ports of a LAG are parallel. Tenants may use one address at several LAGs.
         let peerVerdict = traits.mlagPorts[hop.port].compactMap { entryPorts[$0] }.first
-        if let peerVerdict, traffic.ports[hop.port].lag != nil, hop.position == entry.position { return peerVerdict }
+        if let peerVerdict, traffic.ports[hop.port].lag != nil, hop.position == entry.position {
+            // The packets of a server's guests may count at its own end of this member.
+            let countsAtServer: Bool = entryPorts.keys.contains { traffic.sampling(at: $0) == .egress }
+            return countsAtServer && hop.flows.isMatched ? repeated(hop) : peerVerdict
+        }
         // A NAT gives inbound flows another destination.
         let mayBeTranslated = mayBeTranslated(hop, after: entry)
         if hop.flows.isDistinct, mayBeTranslated { return .probablyRepeated }

@@ -372,19 +372,12 @@ struct PortTraits {
     private mutating func preferServer(_ source: Range<Int>) {
         let observations = traffic.observations
         let own = order[source].filter { traffic.isAtServer(observations[$0]) }
-        guard !own.isEmpty else { return }
-        let first = observations[order[source.lowerBound]]
+        guard !own.isEmpty, !self[observations[order[source.lowerBound]].port].isStatedEdge else { return }
         let others = order[source].filter { !traffic.isAtServer(observations[$0]) }
         let attached = others.filter { observations[$0].position.isInitial && !self[observations[$0].port].isInner }
         let hasOwnPorts = attached.count >= own.count && attached.allSatisfy { self[observations[$0].port].hasOneHost }
         let hasMore = traffic.volume(of: own).exceeds(traffic.volume(of: attached), deviations: 3)
-        let isComplete = hasOwnPorts && !hasMore
-        let countsAtSwitches = self[first.port].isStatedEdge || isComplete
-        // An interface that came between the ports of a bond would have flows of its own, and count beside its port.
-        if countsAtSwitches, !traffic.isAtServer(first) {
-            order.replaceSubrange(source, with: attached + order[source].filter { !attached.contains($0) })
-        } else {
-            order.replaceSubrange(source, with: own + others)
-        }
+        guard !hasOwnPorts || hasMore else { return }
+        order.replaceSubrange(source, with: own + others)
     }
 }
