@@ -191,7 +191,7 @@ def test_the_fabric_has_the_labels_of_its_time(directory):
         put(server, "/label/all/json", rule | {"labels": {"site": "fra"}})
 
         def found(site, more=""):
-            query = f"label.site={site}&from=-2m&to=-3s{more}"
+            query = f"label.site={site}&to=-3s{more}"
             return (
                 server.json(f"/fabric/map/json?{query}")["total"]["switchCount"],
                 len(server.json(f"/fabric/links/json?{query}")),

@@ -83,7 +83,8 @@ extension TrafficReader {
 
 extension HistoryFlowsQuery {
     private static let receivingHostKeys: [SampleKey<String>] = [
-        .end(.destination, at: .host), .end(.destinationAddress, at: .host),
+        .end(.destination, at: .outer), .end(.destination, at: .inner), .end(.destination, at: .host),
+        .end(.destinationAddress, at: .host),
     ]
 
     /// By its counting rules.

@@ -100,9 +100,14 @@ extension TrafficReader {
         guard variants(query)[0].groupsByReceivingHost, let inside = try await insideTranslation(counted) else {
             return results
         }
-        let ofHosts: [TrafficResult] = try await atFirstMatches(inside, separatesRows: separatesRows, runVariants)
+        var ofHosts: [TrafficResult] = try await atFirstMatches(inside, separatesRows: separatesRows, runVariants)
         // Packets that are not seen inside, such as a flood that ends at the firewall, have no other receiver.
-        return ofHosts[0].result.accountsFor(results[0].result) ? ofHosts : results
+        guard ofHosts[0].result.accountsFor(results[0].result) else { return results }
+        // The few that are missing belong to the total nevertheless.
+        if let own = ofHosts[0].result.range, let usual = results[0].result.range {
+            ofHosts[0].result.range = own.lowerBound...max(own.upperBound, usual.lowerBound)
+        }
+        return ofHosts
     }
 
     /// Counts each packet at the first port where it matches.
