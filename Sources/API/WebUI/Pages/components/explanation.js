@@ -80,7 +80,7 @@ const dimensions = {
 const ranked = (rows) => rows.toSorted((a, b) => Math.abs(b.change) - Math.abs(a.change));
 
 /** @param {FlowQuery} query @param {any} response of `/history/compare` @returns {Promise<HTMLElement[]>} */
-async function comparison(query, { baseline, total, warnings, dimensions: found }) {
+async function comparison(query, { aggMode, baseline, total, warnings, dimensions: found }) {
   current.hasTunnels = 'tunnels' in found;
   const { scale } = unitOf(query.unit),
     unit = symbolOf(query),
@@ -118,7 +118,7 @@ async function comparison(query, { baseline, total, warnings, dimensions: found 
     (row) => hostText(row.values[0]),
   ], ['services', 'on', serviceText]];
   // Maxima at different ports are no shares of a total.
-  const causes = ['max', 'avg', 'agent'].includes(response.aggMode)
+  const causes = ['max', 'avg', 'agent'].includes(aggMode)
     ? []
     : phrases.flatMap(([name, word, text]) =>
       ranked(rowsOf(name)).filter((row) => row.change / total.change > 0.5).slice(0, 1).map(
