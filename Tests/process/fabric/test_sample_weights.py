@@ -3,8 +3,12 @@
 import json
 import struct
 
+import pytest
+
 from security.accounts import command
-from weirtest import capture, check, counters_sample, datagram, equal, framed, opaque
+from weirtest import capture, check, counters_sample, datagram, equal, framed, opaque, wait_equal
+from weirtest.captures import replay
+from weirtest.clusters import clustered
 from weirtest.switches import frame, interface, problems, replayed
 
 AGENT, COLLECTOR = "10.9.0.1", "10.9.9.1"
@@ -75,3 +79,21 @@ def test_copies_count_once(directory):
         check("the total", abs(flow["rate"] / BITS - 1) < 0.02, flow)
         report = doctor(server).stdout
         check("weir doctor", f"(also from {COLLECTOR}) arrive twice" in report and "share" not in report, report)
+
+
+@pytest.mark.exhaustive
+def test_a_cluster_corrects_like_one_process(directory):
+    def content(second):
+        return samples(second, 6 * TRUE_RATE)
+
+    sent = feed(range(201), content) + feed(range(50, 201), content, COLLECTOR, first_number=5_000_000)
+    path = capture(directory / "wrong.pcap", sorted(sent))
+    with replayed(path) as server:
+        expected = total(server, 200)[0]["total"]
+    with clustered(workers=2, coordinators=2) as cluster:
+        follower, leader = sorted(cluster.coordinators, key=lambda node: node.leads)
+        cluster.add_ingest("ingest-1", *replay(path)).wait_line("replayed ", 100)
+        wait_equal("the total", lambda: total(follower, 200)[0]["total"], expected, 30)
+        leader.terminate()
+        wait_equal("a failover", lambda: follower.leads, True, 30)
+        wait_equal("the total after it", lambda: total(follower, 200)[0]["total"], expected, 30)

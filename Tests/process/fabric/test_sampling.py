@@ -142,9 +142,9 @@ def test_samples_and_counters(directory):
     )
     with replayed(path, "--history-memory", 0) as server:
         equal(
-            "nothing is known without the history",
-            server.json("/fabric/problems/json?kind=sampling_mismatch")["problems"],
-            [],
+            "only corrected rates are known without the history",
+            {names[one["location"]["agent"]] for one in problems(server) if one["kind"] == "sampling_mismatch"},
+            {name for name, agent in AGENTS.items() if agent.is_corrected},
         )
 
 
