@@ -128,6 +128,21 @@ import Testing
         #expect(counted == 8 && sender.view()?.agent.recentSamples == nil)
     }
 
+    @Test func aRebootRemembersNothing() {
+        for number: UInt32 in [100, 101, 102, 1, 2, 3] { send([sample(number)], number: number, second: number) }
+        #expect(counted == 6 && sender.view()?.agent.recentSamples == nil)
+    }
+
+    @Test(arguments: [1, 2] as [UInt32])
+    func copiesBeginAtAnAgentThatAlwaysRepeatsANumber(source: UInt32) {
+        for number: UInt32 in 1...1_500 {
+            let constant: Framed = .counters(7, .port(2), [.interface(2)])
+            send([sample(number), constant], number: number, second: number)
+            if number > 1_200 { send([sample(number)], from: source, number: 5_000_000 + number, second: number) }
+        }
+        #expect((1_500...1_564).contains(counted))
+    }
+
     @Test func restartsAndReordering() {
         for _ in 1...4 {
             for number: UInt32 in [1, 2, 4, 3, 5, 6, 7, 8, 9, 10] {

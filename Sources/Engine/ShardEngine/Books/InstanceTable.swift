@@ -19,7 +19,7 @@ struct InstanceTable: ~Copyable {
     /// Their number is a power of two.
     private var hints = Slab(repeating: SeriesHint.none, count: 16)
     var drops = DroppedSamples()
-    /// Set by a sample that may be a copy, until the end of its datagram.
+    /// Set by a sample or a datagram that may be a copy, until the end of its datagram.
     var hasRepeatedNumber = false
     var sampledPorts = SampledPorts()
 
@@ -155,7 +155,8 @@ extension InstanceTable {
     mutating func observe(
         _ number: UInt32, at place: Int, subAgentRun: UInt32, datagramIsLate: Bool
     ) -> SequenceVerdict {
-        let mayRepeat = series[place].sequence.mayRepeat(number)
+        // The start of a run is judged by its datagram.
+        let mayRepeat = series[place].run == subAgentRun && series[place].sequence.mayRepeat(number)
         let verdict = series[place].observe(number, subAgentRun: subAgentRun, datagramIsLate: datagramIsLate)
         if verdict != .inOrder {
             var new = losses(of: place)

@@ -35,7 +35,7 @@ final class RecentSamples {
     private var current: [UInt64: Origin] = [:], previous: [UInt64: Origin] = [:]
     /// Arrival times. Unit: nanoseconds since the Unix epoch.
     private var generationStart: Int64
-    var lastRepeat: Int64
+    private var lastRepeat: Int64
     private var serial: UInt32 = 0
     /// That of the last datagram with a sample that repeats a number without being a copy.
     private var irregularSerial: UInt32 = 0
@@ -44,6 +44,7 @@ final class RecentSamples {
     /// A copy may be this much later than its original, unless there are too many samples. Unit: nanoseconds.
     private static let generationLength: Int64 = 30_000_000_000
     private static let generationCountMax: Int = 16_384
+    private static let fullDatagramsMax: UInt32 = 1_024
     private static let regularDatagramsMin: UInt32 = 16
     /// Without a repeated number, the samples are forgotten after this time. Unit: nanoseconds.
     private static let lifetime: Int64 = 150_000_000_000
@@ -51,6 +52,15 @@ final class RecentSamples {
     private static let uptimeTolerance: UInt32 = 10_000
 
     init(at arrival: Int64) { (generationStart, lastRepeat) = (arrival, arrival) }
+
+    /// Called after a datagram with a repeated number that was no copy.
+    func noteRepeat(at arrival: Int64) {
+        lastRepeat = max(lastRepeat, arrival)
+        if isProbing { irregularSerial = serial }
+    }
+
+    /// Some agents repeat numbers all the time. A few of their flow samples suffice to notice that copies have begun.
+    private var isProbing: Bool { !hasFoundCopies && serial > Self.fullDatagramsMax }
 
     func hasExpired(at arrival: Int64) -> Bool { arrival - lastRepeat > Self.lifetime }
 
@@ -66,7 +76,7 @@ final class RecentSamples {
         )
         var found = Examination(origin: origin)
         var matches: [(sample: NumberedSample, original: Origin)] = []
-        NumberedSample.forEach(in: bytes, header) { sample in
+        NumberedSample.forEach(in: bytes, header, isProbing: isProbing) { sample in
             if let original = current[sample.digest] ?? previous[sample.digest], wasJustSent(original, as: origin) {
                 return matches.append((sample, original))
             }
@@ -159,17 +169,21 @@ private struct NumberedSample {
     let lacksPool: Bool
 
     /// Stops at the first malformed sample, which the decoder reports.
-    static func forEach(in bytes: RawSpan, _ header: DatagramHeader, _ body: (NumberedSample) -> Void) {
+    /// - Parameter isProbing: whether only one flow sample in 64 is wanted.
+    static func forEach(in bytes: RawSpan, _ header: DatagramHeader, isProbing: Bool, _ body: (NumberedSample) -> Void)
+    {
         var offset: Int = header.firstSampleOffset
         for _ in 0..<header.sampleCount {
             guard let tag = try? bytes.uint32(at: offset), let length = try? bytes.uint32(at: offset + 4),
                 length % 4 == 0, Int(length) <= bytes.byteCount - offset - 8
             else { return }
             let range: Range<Int> = offset..<offset + 8 + Int(length)
+            offset = range.upperBound
+            let number: UInt32 = (try? bytes.uint32(at: range.lowerBound + 8)) ?? 0
+            guard !isProbing || number % 64 == 63 && (tag == 1 || tag == Tag.expandedFlowSample) else { continue }
             if let sample = NumberedSample(bytes.extracting(range), tag: tag, at: range, subAgent: header.subAgent) {
                 body(sample)
             }
-            offset = range.upperBound
         }
     }
 

@@ -79,12 +79,19 @@ extension Agent {
         return subAgents[device].run
     }
 
+    /// Whether a datagram that begins a run is anything but the reboot of the only device.
+    @inline(never)
+    func mayBeSecondFeed(_ header: DatagramHeader) -> Bool {
+        guard DatagramSequence.uptimeFell(from: uptimeMilliseconds, to: header.uptimeMilliseconds) else { return true }
+        return subAgents.count { $0.number == header.subAgent } > 1
+    }
+
     /// Called after a sample has repeated a sequence number.
     @inline(never)
     func watchForCopies(at arrival: Int64) {
         instanceTable.hasRepeatedNumber = false
         let recent: RecentSamples = recentSamples ?? RecentSamples(at: arrival)
-        recent.lastRepeat = max(recent.lastRepeat, arrival)
+        recent.noteRepeat(at: arrival)
         recentSamples = recent
     }
 }

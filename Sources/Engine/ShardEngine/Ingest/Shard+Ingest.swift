@@ -155,6 +155,7 @@ extension Agent {
     {
         let place = observe(header, bytes, udpSource: udpSource, arrival: arrival)
         statistics.note(place.verdict, byteCount: bytes.byteCount, from: udpSource)
+        if place.verdict == .restart, mayBeSecondFeed(header) { instanceTable.hasRepeatedNumber = true }
         lastArrival = max(lastArrival, arrival)
         if place.verdict != .late, place.verdict != .duplicate { uptimeMilliseconds = header.uptimeMilliseconds }
         return place
