@@ -1,10 +1,10 @@
 // Weir's own routes refuse a query that they would otherwise misread, and those of sFlow-RT accept it.
 
+import APISupport
 import Logging
 import Testing
 import Transport
 
-@testable import APISupport
 @testable import HTTPRouter
 
 @Suite struct ParameterTests {
@@ -54,12 +54,18 @@ import Transport
         #expect(problem.message == "unknown parameter '\(name)'\(hint)")
     }
 
-    @Test func epochSeconds() {
-        let now: Int64 = 1_800_000_000_000
-        #expect(TimeText.time("1700000000", now: now) == 1_700_000_000_000)
-        #expect(TimeText.time("1700000000.25", now: now) == 1_700_000_000_250)
-        #expect(TimeText.time("1700000000000", now: now) == 1_700_000_000_000)
-        #expect(TimeText.time("1", now: now) == 1)
-        #expect(TimeText.time("1700000000", now: 1_800_000_000) == 1_700_000_000, "the clock of a capture is in 1970")
+    @Test func epochSeconds() throws {
+        func time(_ text: String, now: Int64 = 1_800_000_000_000) throws -> Int64? {
+            let request = try RouteRequest(
+                HTTPRequest(method: "GET", path: "/", query: "from=\(text)"),
+                caller: .anonymous(role: nil, address: nil),
+                parameters: [:], warnings: ResponseWarnings())
+            return try request.time("from", now: now)
+        }
+        #expect(try time("1700000000") == 1_700_000_000_000)
+        #expect(try time("1700000000.25") == 1_700_000_000_250)
+        #expect(try time("1700000000000") == 1_700_000_000_000)
+        #expect(try time("1") == 1)
+        #expect(try time("1700000000", now: 1_800_000_000) == 1_700_000_000, "the clock of a capture is in 1970")
     }
 }

@@ -217,8 +217,10 @@ def test_warnings_name_the_repair():
 
 def test_a_new_rule_labels_a_deleted_port():
     with operation("deleted") as server:
-        server.ask("/label/new/json", "PUT", body='{"ports": ["tap*"], "labels": {"customer": "globex"}}')
-        equal("both VMs", gigabytes(server), {"globex": 2411})
+        server.ask("/label/new/json", "PUT", body='{"ports": ["tap*"], "labels": {"customer": "globex", "a": "b"}}')
+        equal(
+            "both VMs, where they had no value", gigabytes(server, "groupBy=label.customer&label.a=b"), {"acme": 2411}
+        )
 
 
 def test_former_addresses_of_a_host():

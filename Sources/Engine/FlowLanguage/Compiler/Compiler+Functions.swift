@@ -210,8 +210,7 @@ extension Compiler {
         // `null` matches absent values.
         if text == "null" { return [text] }
         let spellings = Set(subject.readings.flatMap { $0.spellings(of: text) })
-        let isAddress: Bool = subject.readings.contains(where: \.isAddress) && !subject.readings.contains(.text)
-        if isAddress, let network = AddressPrefix.network(ofMistyped: text) {
+        if subject.readings.areOfAddresses, let network = AddressPrefix.network(ofMistyped: text) {
             warn(at: position, reader) { "a prefix without host bits, such as \(network), found \(shownWord(text))" }
         }
         guard spellings.isEmpty else { return spellings.ordered() }

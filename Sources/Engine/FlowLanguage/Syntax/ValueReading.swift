@@ -94,7 +94,7 @@ enum ValueReading: Hashable, Sendable {
         }
     }
 
-    var isAddress: Bool {
+    fileprivate var isAddress: Bool {
         switch self {
         case .address, .network: true
         default: false
@@ -183,4 +183,9 @@ extension FlowKey {
             })
         return answers.count == 1 ? answers.first ?? nil : nil
     }
+}
+
+extension Collection<ValueReading> {
+    /// Whether a value that looks like a prefix is one, and no arbitrary text.
+    var areOfAddresses: Bool { contains(where: \.isAddress) && !contains(.text) }
 }
