@@ -5,7 +5,6 @@ package enum WarningCode: String, ResponseCode {
     // The request
     case unknownParameter = "unknown_parameter"
     case ineffectiveParameter = "ineffective_parameter"
-    case timeInSeconds = "time_in_seconds"
     case unknownMetric = "unknown_metric"
     case unknownDefinition = "unknown_definition"
     case unknownLabel = "unknown_label"
@@ -111,7 +110,7 @@ package enum WarningCode: String, ResponseCode {
 
     package var parameterNames: [String] {
         switch self {
-        case .unknownParameter, .ineffectiveParameter, .timeInSeconds, .ambiguousHost: ["parameter"]
+        case .unknownParameter, .ineffectiveParameter, .ambiguousHost: ["parameter"]
         case .unknownMetric, .unknownLabel, .lowercaseSelector, .filterOnCurrentValue, .formerName: ["name"]
         case .unknownDefinition: ["kind", "name"]
         case .listTruncated: ["limit"]
