@@ -61,11 +61,14 @@ def steps_in_gaps(result):
 def test_times_in_seconds(directory):
     with replayed(capture(directory / "a.pcap", steady("10.0.0.1", 1, 1))) as server:
         for path in ["/history/flows/ALL/json", "/history/metric/ALL/ifinoctets/csv"]:
-            for name, query in [("from", "from=1700000100"), ("to", "to=1700000100"), ("to", "from=0&to=1700000100.2")]:
-                warnings = str(server.get(f"{path}?{query}").headers)
-                check(f"{query} has a warning", f"did you mean {name}=1700000100000?" in warnings, warnings)
+            for seconds, milliseconds in [
+                ("from=1699999900", "from=1699999900000"),
+                ("to=1700000100", "to=1700000100000"),
+                ("from=1699999900&to=1700000100.2", "from=1699999900000&to=1700000100200"),
+            ]:
+                equal(seconds, server.get(f"{path}?{seconds}").text, server.get(f"{path}?{milliseconds}").text)
         for query in ["from=0", "from=1000&to=60000", f"from={START}", "from=1970-01-20T16:13:20Z", "from=-2810w"]:
-            equal(f"{query} has none", server.get(f"/history/flows/ALL/json?{query}").headers.get("warning"), None)
+            equal(f"{query} has no warning", server.get(f"/history/flows/ALL/json?{query}").headers.get("warning"), None)
 
 
 def test_truncated_segment(directory):
