@@ -1,5 +1,5 @@
 // Attacks whose samples may report too high a sampling rate. Ordinary traffic would then look like a flood, so they are
-// not mitigated automatically until other samples prove them.
+// not mitigated automatically while any of their samples is suspected.
 
 extension Detector {
     /// Samples stay in the evidence of an attack for up to about this long. Unit: seconds.

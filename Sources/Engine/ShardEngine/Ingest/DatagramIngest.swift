@@ -197,6 +197,10 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
             // Labels need a lower role than protection, so a stated rate must not make ordinary traffic an attack.
             var capped = sample
             capped.samplingRate = min(sample.samplingRate, tallied?.reportedRate ?? .max)
+            // A rate that is taken from the counters already makes up for the samples that the agent has dropped.
+            if checksRates, let tallied, agent.rateChecks.rates[tallied.slot.index]?.isCorrected == true {
+                capped.samplePool = 0
+            }
             tapped = (capped, dataSource)
         }
         isIngress = sample.direction == .ingress

@@ -37,6 +37,8 @@ struct PortRate {
         earlier = [Span(start: max(0, now - Self.labelDelayMax), end: now + 1, trueRate: statedRate)]
     }
 
+    var isCorrected: Bool { trueRate != nil && !isStated }
+
     var affectsSamples: Bool { trueRate != nil || evidence?.isSuspicious == true }
 
     func isSuspected(at now: Int64) -> Bool {
