@@ -94,7 +94,8 @@ package struct LeaderForwarding: Sendable {
     private static func mayUseCountingRules(_ route: String, query: String) -> Bool {
         if query.contains("aggmode=dedup") || query.contains("aggmode=direction") { return true }
         let namesMode: Bool = query.split(separator: "&").contains { $0.hasPrefix("aggmode=") && $0 != "aggmode=" }
-        return !namesMode && ["/history/flows/", "/history/samples/"].contains(where: route.hasPrefix)
+        return !namesMode
+            && ["/history/flows/", "/history/samples/", "/history/compare/"].contains(where: route.hasPrefix)
     }
 
     /// A request that reads dated facts or names has one of these in its URL.

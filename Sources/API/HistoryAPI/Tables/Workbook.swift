@@ -26,7 +26,9 @@ enum Workbook {
     static func cell(_ flag: Bool) -> String { " t=\"b\"><v>\(flag ? 1 : 0)</v></c>" }
 
     static func cell(_ text: String) -> String {
-        let escaped: String = text.unicodeScalars.prefix(scalarsMax).map(escape).joined()
+        // A spreadsheet reads `_x0041_` as `A`.
+        let literal: String = text.replacing("_x", with: "_x005F_x")
+        let escaped: String = literal.unicodeScalars.prefix(scalarsMax).map(escape).joined()
         return " t=\"inlineStr\"><is><t xml:space=\"preserve\">\(escaped)</t></is></c>"
     }
 

@@ -115,6 +115,10 @@ package struct UsageRoutes: Sendable {
         let interval = try request.interval(now: traffic.now)
         var query = UsageQuery(agents: try await resolver.namedAgents(of: request), interval: interval)
         query.isSum = try request.isSet("sum")
+        // An unset variable would otherwise bill the ports without a customer, uplinks included.
+        if query.isSum, let label = request.labelParameters.first, request.labelParameters.allSatisfy(\.value.isEmpty) {
+            throw HTTPProblem.emptyParameter(label.name)
+        }
         query.listsPeriods = try request.isSet("breakdown")
         let hasSums = query.isSum || request.text(UsageSelection.groupBy.name) != nil
         if query.listsPeriods, hasSums {
@@ -144,11 +148,14 @@ package struct UsageRoutes: Sendable {
         return query
     }
 
+    /// With more steps than fit this many ports, a request fails rather than list a few.
+    private static let defaultCountMin: Int = 100
+
     /// As many ports as a response can have. A part must be complete, so there too many steps are an error.
     private static func defaultCount(of query: UsageQuery) -> Int {
         guard let step = query.step, step > 0, query.agents.restriction.part == nil else { return UsageQuery.countMax }
         let stepCount: Int = (query.interval.count - 1) / Int(step) + 1
-        return min(max(1, UsageQuery.pointsMax / stepCount), UsageQuery.countMax)
+        return min(max(defaultCountMin, UsageQuery.pointsMax / stepCount), UsageQuery.countMax)
     }
 
     private func warn(about report: UsageReport, in request: RouteRequest) {

@@ -84,14 +84,26 @@ extension HistoryFlows {
 
     /// Whether it has the packets of a total of other samples, apart from the few that a firewall always discards.
     func accountsFor(_ usual: HistoryFlows) -> Bool {
-        guard let least = usual.range?.lowerBound else { return false }
+        guard let least = usual.range?.lowerBound, totalOfRows > 0 else { return false }
+        // A short flood that ends at the firewall hardly shows in the total of a long interval.
+        guard usual.peakOfRows <= Self.peakRatioMax * peakOfRows else { return false }
         return totalOfRows + samplingMargin >= (1 - Self.discardedShareMax) * least - usual.samplingMargin
     }
 
     private static let discardedShareMax: Double = 0.05
+    private static let peakRatioMax: Double = 1.5
 
     private var rows: [HistoryFlow] { flows + [other].compactMap(\.self) }
     private var totalOfRows: Double { rows.reduce(0) { $0 + $1.total } }
+
+    /// The largest sum of all rows in one step.
+    private var peakOfRows: Double {
+        var sums: [Int: Double] = [:]
+        for row in rows {
+            for (step, point) in row.points.enumerated() { sums[step, default: 0] += point ?? 0 }
+        }
+        return sums.values.max() ?? 0
+    }
 
     /// The sampling error of all rows together, in their unit.
     fileprivate var samplingMargin: Double {

@@ -8,9 +8,11 @@ const mediaTypes = 'application/vnd.openxmlformats-officedocument.spreadsheetml'
 /** The length of a cell's text that Excel accepts. */
 const lengthMax = 32_767;
 
-/** XML cannot represent most control characters. @param {string} text */
+/** XML cannot represent most control characters, and a spreadsheet reads `_x0041_` as `A`. @param {string} text */
 const escaped = (text) =>
-  text.replace(/[&<>\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`).replace(/[^ -\ufffd]/g, '\ufffd');
+  text.replaceAll('_x', '_x005F_x')
+    .replace(/[&<>\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`)
+    .replace(/[^ -\ufffd]/g, '\ufffd');
 
 /** @param {number} column from 0 @returns {string} */
 const letters = (column) =>

@@ -116,6 +116,9 @@ async function flowRule(query, agents, byFlow) {
   const isSumOfSwitch = query.mode === 'sum' && agents.length === 1 && !unlessEmpty(labels);
   const isPerSwitch = query.mode === 'agent' || isSumOfSwitch;
   const liveMode = query.mode === 'direction' ? 'sum' : query.mode;
+  // The chart has the larger direction, so the threshold must not add both.
+  const lacksDirection = query.mode === 'direction' && byFlow && !query.keys.includes('direction');
+  const keys = lacksDirection ? [...query.keys, 'direction'] : query.keys;
   const mode = isPerSwitch || query.mode === 'ports' ? 'max' : liveMode;
   const aggMode = mode === 'max' && isOneFlow ? undefined : mode;
   // The agents of an aggregate decide where a packet counts.
@@ -124,7 +127,7 @@ async function flowRule(query, agents, byFlow) {
   await loadTranslation(filter);
   return {
     flow: {
-      ...definitionOf({ ...query, filter }),
+      ...definitionOf({ ...query, filter, keys }),
       value: query.unit === 'bits' ? 'bps' : unitOf(query.unit).value,
       aggMode: isPerSwitch ? 'AGENT' : undefined,
       n: flowsMax,
