@@ -26,13 +26,15 @@ def test_sum_of_a_lag_and_its_members(directory):
     with replayed(network.write(directory / "lag.pcap")) as server:
         path = "/metric/ALL/sum:ifinoctets/json"
         wait_warning(server, path, "LAG")
-        wait_warning(server, "/history" + path, "LAG")
         wait_warning(server, "/history/usage/ALL/json?sum=true&labels=current", "LAG")
         equal("a bill leaves the LAG out", server.json("/history/usage/ALL/json?sum=true")["rows"][0]["ports"], 3)
         for other in ["?ifname=swp1&ifname=swp2", "?ifname=swp3&ifname=swp4"]:
             equal(other, warning(server, path + other), "")
         listed = "/history{0}?ports={1}/1,{1}/".format(path, network.agents["leaf"])
         wait_warning(server, listed + "3", "LAG")
+        without_lag = "/history{0}?ports={1}/1,{1}/2,{1}/4".format(path, network.agents["leaf"])
+        equal("the history's sum leaves the LAG out", server.json("/history" + path), server.json(without_lag))
+        equal("and has no warning", warning(server, "/history" + path), "")
         check("a list of members", "LAG" not in warning(server, listed + "2"))
         equal("a maximum", warning(server, path.replace("sum", "max")), "")
 
