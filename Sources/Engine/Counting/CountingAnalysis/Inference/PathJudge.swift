@@ -61,6 +61,13 @@ struct PathJudge {
         hop.position.isInitial && traffic.sampling(at: hop.port) == .egress
     }
 
+    /// A server that routes for its guests sends the frames that its switch's LAG receives.
+    private func isSendingEnd(_ hop: PathHop, of entry: PathHop) -> Bool {
+        guard traffic.sampling(at: hop.port) == .egress, traffic.ports[hop.port].lag == nil else { return false }
+        guard traffic.sampling(at: entry.port) != .egress, traffic.ports[entry.port].lag != nil else { return false }
+        return hop.position == entry.position && hop.sharesMACPair && !hop.flows.isDistinct
+    }
+
     private func repeated(_ hop: PathHop) -> CountingVerdict {
         CountingVerdict(isCounted: false, uncertainty: hop.flows.newShare)
     }
@@ -68,13 +75,10 @@ struct PathJudge {
     private func verdict(for hop: PathHop, after entry: PathHop) -> CountingVerdict {
         let port = traits[hop.port]
         if isServer(hop) || isServer(entry) { return verdict(withServer: hop, entry) }
+        if isSendingEnd(hop, of: entry) { return repeated(hop) }
         // The ports of a LAG are parallel. Tenants may use one address at several LAGs.
         let peerVerdict = traits.mlagPorts[hop.port].compactMap { entryPorts[$0] }.first
-        if let peerVerdict, traffic.ports[hop.port].lag != nil, hop.position == entry.position {
-            // The packets of a server's guests may count at its own end of this member.
-            let countsAtServer: Bool = entryPorts.keys.contains { traffic.sampling(at: $0) == .egress }
-            return countsAtServer && hop.flows.isMatched ? repeated(hop) : peerVerdict
-        }
+        if let peerVerdict, traffic.ports[hop.port].lag != nil, hop.position == entry.position { return peerVerdict }
         // A NAT gives inbound flows another destination.
         let mayBeTranslated = mayBeTranslated(hop, after: entry)
         if hop.flows.isDistinct, mayBeTranslated { return .probablyRepeated }
