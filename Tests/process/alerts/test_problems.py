@@ -28,7 +28,7 @@ def test_faults_alert(directory):
                 {
                     "notifications": {
                         "noc": {"url": hook.url("noc"), "problems": "warning"},
-                        "quiet": {"url": hook.url("quiet")},
+                        "quiet": {"url": hook.url("quiet"), "problems": False},
                     },
                     "thresholds": {
                         "busy": {"metric": "ifoututilization", "value": 90, "notify": ["noc"], "duration": 5}
