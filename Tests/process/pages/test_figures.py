@@ -1,4 +1,4 @@
-"""Spikes, bursts, time zones and downloads, as the console shows them."""
+"""Spikes, bursts and time zones, as the console shows them."""
 
 import pathlib
 import re
@@ -8,7 +8,6 @@ from weirtest.browser import Browser
 from weirtest.console import Console
 from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, mac, replayed
-from weirtest.workbooks import workbook_rows
 
 SECONDS, SPIKE, ZONE = 900, "10.5.0.99", "Asia/Tokyo"
 # Discards per second, by the poll that ends them. The last burst ends in the latest poll.
@@ -40,12 +39,6 @@ def test_figures(browser: Browser, directory: pathlib.Path) -> None:
         equal("rows follow their means", console.text("#flows th[aria-sort]"), "Mean")
         grey = console.page.value("[...document.querySelectorAll('#flows .swatch')].map(e => e.matches('.other'))")
         equal("the spike in the last row has a colour", grey, [False] * 7 + [True] * 3 + [False])
-
-        console.page.command("Page.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(directory)})
-        console.click("#flows button.xlsx")
-        [path] = wait_until("the download", lambda: [one for one in directory.glob("*.xlsx") if one.stat().st_size])
-        last = workbook_rows(path.read_bytes())[-1]
-        equal("the workbook has texts and numbers", (last["source"], last["Samples"]), (SPIKE, 150))
 
         console.open("flows.html?keys=source&unit=p95:bps")
         console.wait_text("#flows", "too few samples; below")

@@ -190,7 +190,7 @@ def pages_agree(console, truth):
         return number(column(console, selector, title, row)[0], unit)
 
     def total(selector):
-        if console.text(f"{selector} .table-footer button:not(.csv, .xlsx, [hidden])"):
+        if console.text(f"{selector} .table-footer button:not(.csv, [hidden])"):
             console.click(f"{selector} button", "more row")
         return sum(map(number, column(console, selector, "Mean")))
 

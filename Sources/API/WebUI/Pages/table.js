@@ -3,7 +3,7 @@
 
 import {make, setText, setName} from './dom.js';
 import {counted, isNumber, natural} from './format.js';
-import {download} from './components/downloads.js';
+import {downloadCSV} from './components/csv.js';
 
 const rowsAtOnce = 200;
 
@@ -30,9 +30,8 @@ export class DataTable {
       this.#limit += Math.min(5 * rowsAtOnce, 10 * limit);
       this.show(this.#rows);
     }});
-    this.#footer = make('div', {class: 'table-footer', hidden: true}, this.#more, ['csv', 'xlsx'].map(type => make('button', {
-      type: 'button', class: `link ${type}`, 'aria-label': `Download ${label} as ${type.toUpperCase()}`,
-      onclick: () => download(type, label, columns, this.#sorted(this.#rows))}, type.toUpperCase())));
+    this.#footer = make('div', {class: 'table-footer', hidden: true}, this.#more, make('button', {
+      type: 'button', class: 'link csv', 'aria-label': `Download ${label} as CSV`, onclick: () => downloadCSV(label, columns, this.#sorted(this.#rows))}, 'CSV'));
     place.replaceChildren(make('div', {class: 'scroll', tabindex: 0, role: 'group', 'aria-label': label}, this.#table), this.#footer, this.#empty.place);
   }
 

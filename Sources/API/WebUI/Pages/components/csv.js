@@ -1,5 +1,5 @@
 // @ts-check
-// Exports a table as CSV (RFC 4180) or as a workbook, with numbers in full instead of as they are shown.
+// Exports a table as CSV (RFC 4180), with numbers in full instead of as they are shown.
 
 /** @typedef {import('./columns.js').Column<any>} Column */
 
@@ -12,27 +12,21 @@ function field(value) {
 }
 
 /** @param {Column[]} columns @param {unknown[]} rows */
-function cellsOf(columns, rows) {
+function csvText(columns, rows) {
   const exported = columns.filter((column) => column.text);
   const header = exported.map(({ title, csvTitle = title, unit }) => unit ? `${csvTitle} (${unit})` : csvTitle);
   const cells = rows.map((row) =>
     exported.map((column) => (column.csv ?? (column.isNumber ? column.value : null) ?? column.text)?.(row))
   );
-  return [header, ...cells];
+  return [header, ...cells].map((line) => `${line.map(field).join(',')}\r\n`).join('');
 }
 
-/** @param {unknown[][]} cells */
-function csvFile(cells) {
-  const lines = cells.map((line) => `${line.map(field).join(',')}\r\n`);
+/** @param {string} label @param {Column[]} columns @param {unknown[]} rows */
+export function downloadCSV(label, columns, rows) {
+  const anchor = document.createElement('a');
   // Without a byte order mark, Excel does not recognize UTF-8.
-  return new Blob(['\ufeff', lines.join('')], { type: 'text/csv' });
-}
-
-/** @param {'csv' | 'xlsx'} type @param {string} label @param {Column[]} columns @param {unknown[]} rows */
-export async function download(type, label, columns, rows) {
-  const cells = cellsOf(columns, rows), anchor = document.createElement('a');
-  anchor.href = URL.createObjectURL(type === 'csv' ? csvFile(cells) : (await import('./workbook.js')).workbook(cells));
-  anchor.download = `weir-${label.toLowerCase().replace(/\W+/g, '-')}.${type}`;
+  anchor.href = URL.createObjectURL(new Blob(['\ufeff', csvText(columns, rows)], { type: 'text/csv' }));
+  anchor.download = `weir-${label.toLowerCase().replace(/\W+/g, '-')}.csv`;
   anchor.click();
   setTimeout(() => URL.revokeObjectURL(anchor.href), 10_000);
 }
