@@ -73,7 +73,7 @@ import Wire
         ("{switches:'a'}", "1 to 32 labels"), ("{switches:'a',port:'b',labels:{a:1}}", "unknown member"),
         ("{switches:'a',labels:{'a-b':1}}", "a label name"), ("{switches:'a',labels:{a:''}}", "must not be empty"),
         ("{name:'(a)',labels:{a:'$2'}}", "refers to a group"), ("{name:'(a',labels:{a:1}}", "at character 3"),
-        ("{name:'(a{99}){9}',labels:{a:1}}", "too complex"), ("{prefixes:'a',labels:{a:1}}", "an address prefix"),
+        ("{name:'(a{99}){9}',labels:{a:1}}", "too complex"), ("{prefixes:'a',labels:{a:1}}", "an address or a prefix"),
         ("{vlans:4095,labels:{a:1}}", "an ID from 1 to 4094"), ("{vnis:'9-1',labels:{a:1}}", "or a range"),
         ("{vnis:'0-16777215',labels:{a:1}}", "at most"), ("{vlans:1,ports:'a',labels:{a:1}}", "either prefixes"),
     ])

@@ -79,7 +79,7 @@ struct ProtectionDefinitionTests {
         arguments: [
             (#"{"grups":{}}"#, "grups: unknown member"),
             (#"{"mode":"auto"}"#, "mode: expected one of watch, ask, automatic"),
-            (#"{"groups":{"a":{"prefixes":["here"]}}}"#, "groups.a.prefixes: expected prefixes"),
+            (#"{"groups":{"a":{"prefixes":["here"]}}}"#, "groups.a.prefixes: expected an address or a prefix"),
             (#"{"limits":{"dnss":{"packets":1}}}"#, "limits.dnss: unknown attack kind"),
             (#"{"actions":"stop"}"#, "actions: expected one or more of"),
             (#"{"blackhole":"100::1"}"#, "blackhole: expected an IPv4 address"),

@@ -19,7 +19,8 @@ extension Network {
         recorder.record(rules: PersistentDictionary(rules), at: now)
         // Up to release 0.7, a new rule replaced the past back to the deletion of an earlier one with its name.
         let history = RuleHistory(recorder.log[.network][.rule, name])
-        let replacesPast: Bool = !created.isEmpty && customer != nil && !onlyFills
+        let followsOthers: Bool = recorder.log[.network][.rule, name].last?.ruleVersion?.onlyFills == true
+        let replacesPast: Bool = !created.isEmpty && customer != nil && followsOthers && !onlyFills
         let start: Int64? = start ?? (replacesPast ? history.creation?.reach : nil)
         recorder.date(rules: [name], created: created, by: RuleDating(start: start, onlyFills: onlyFills), at: now)
         observe()

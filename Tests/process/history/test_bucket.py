@@ -101,7 +101,7 @@ def test_another_server_reads_the_archive(bucket, directory):
             f"flows/{agent}/json?keys=ipsource",
             # The range of ALL allows for the switch without samples, which needs the inventory.
             f"flows/{agent};10.0.0.3/json?keys=ipsource&step=1h&aggMode=dedup",
-            "flows/ALL/json?keys=ipsource&step=1h&basedOn=summaries",
+            "flows/ALL/json?keys=ipsource&step=1h&basedOn=summaries&aggMode=max",
             "metric/ALL/ifinoctets/json?step=1h",
             "metric/ALL/sum:ifinoctets/json?step=5m",
             "usage/ALL/json?n=10",
