@@ -166,7 +166,12 @@ private let malformed: [(text: String, error: String)] = [
             spine,s,Ethernet2,l3leaf,a,Ethernet2,False
             """
         #expect(try imported(file.utf8).cables == ["a:Ethernet1 s:Ethernet1"])
-        #expect(try TopologyFile(Array(file.utf8), format: nil, node: nil).warnings.count == 3)
+        let expected = [
+            "line 3: skipped, a subinterface has no cable of its own",
+            "line 4 and 1 more: skipped, a port of the cable is shut down",
+            "line 5: skipped, the port has no peer interface", "line 6: skipped, an end has no device name",
+        ]
+        #expect(try TopologyFile(Array(file.utf8), format: nil, node: nil).warnings == expected)
     }
 
     @Test(arguments: ["Peer Node", "Peer"]) func avdPointToPointLinks(peer: String) throws {
