@@ -407,7 +407,8 @@ let package = Package(
             "API/AlertAPI",
             [
                 "AgentRecords", "Alerts", "AlertService", "APISupport", "Bytes", "Definitions", "EventLogs", "FlowLanguage", "HTTPRouter",
-                "JSON", "Labels", "MetricCatalogue", "NetworkModel", "Notifications", "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow",
+                "JSON", "Labels", "MetricCatalogue", "NetworkModel", "Notifications", "Queries", "QueryDistribution", "QueryScope",
+                "ResponseCodes", "SFlow",
                 "ShardEngine", "TrafficQueries", "Transport",
             ], common + requests),
         module(
@@ -438,7 +439,8 @@ let package = Package(
         module(
             "API/HistoryAPI",
             [
-                "AgentCoverage", "AgentRecords", "APISupport", "Billing", "Bytes", "Capture", "CZlib", "Definitions", "FabricHealth", "Facts",
+                "AgentCoverage", "AgentRecords", "APISupport", "Billing", "Bytes", "Capture", "CZlib", "Definitions", "FabricHealth",
+                "Facts",
                 "FlowLanguage", "History", "HostLocation", "HTTPRouter", "JSON", "Labels", "MetricCatalogue", "Monitors", "NetworkModel",
                 "Queries", "QueryDistribution", "QueryScope", "ResponseCodes", "SFlow", "ShardEngine", "Timestamps", "TrafficQueries",
                 "Transport", nioCore,

@@ -120,8 +120,11 @@ package struct EventRoutes: Sendable {
                 + "`timeout`, so that it has not re-armed yet. `flowKey` is present only with `byFlow`.",
             pathParameters: [.agents],
             queryParameters: [
-                Route.Parameter("thresholdID", "Filter by threshold; may be repeated.", example: "busy", isRepeatable: true, allowsEmpty: false),
-                Route.Parameter("metric", "Filter by data source and metric, as they appear in an event.", example: "4.ifinutilization", allowsEmpty: false),
+                Route.Parameter(
+                    "thresholdID", "Filter by threshold; may be repeated.", example: "busy", isRepeatable: true, allowsEmpty: false),
+                Route.Parameter(
+                    "metric", "Filter by data source and metric, as they appear in an event.", example: "4.ifinutilization",
+                    allowsEmpty: false),
                 Route.Parameter("flowKey", "Filter by flow key, for thresholds with `byFlow`.", example: "10.0.0.1", isRepeatable: true),
             ] + Route.Parameter.paging(searching: "the threshold, the agent's address, the metric or the flow key"),
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),

@@ -26,7 +26,10 @@ package struct Route: Sendable {
             "label.site",
             "Only switches and ports with this value; likewise for any other label. May be repeated, and `*` matches any text.")
 
-        package init(_ name: String, _ help: String, example: String? = nil, isRequired: Bool = false, isRepeatable: Bool = false, allowsEmpty: Bool = true) {
+        package init(
+            _ name: String, _ help: String, example: String? = nil, isRequired: Bool = false, isRepeatable: Bool = false,
+            allowsEmpty: Bool = true
+        ) {
             self.isRequired = isRequired
             self.isRepeatable = isRepeatable
             self.allowsEmpty = allowsEmpty

@@ -78,8 +78,9 @@ extension Entry {
         return ring
     }
 
-    private func ids(_ ring: NumberedRing<Entry>, after: Int64?, limit: Int? = nil, where isWanted: (Int) -> Bool = { _ in true }) -> [Int64]
-    {
+    private func ids(
+        _ ring: NumberedRing<Entry>, after: Int64?, limit: Int? = nil, where isWanted: (Int) -> Bool = { _ in true }
+    ) -> [Int64] {
         let found = ring.records(after: after, limit: limit) { isWanted($0.number) }
         #expect(found.allSatisfy { $0.record.number == Int($0.id) * 10 })
         return found.map(\.id)

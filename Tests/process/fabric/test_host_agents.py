@@ -3,7 +3,7 @@
 import struct
 
 from weirtest import CAPTURE_START, check, counters_sample, equal, framed, port_name, wait_until
-from weirtest.switches import Network, frame, interface, problems, replayed
+from weirtest.switches import Network, frame, interface, replayed
 
 ACL, NO_BUFFER_SPACE, UNKNOWN_L4, TCP_OLD_DATA = 258, 259, 289, 342
 INTERNAL = 0x3FFF_FFFF

@@ -4,7 +4,6 @@ import json
 import struct
 
 import pytest
-
 from security.accounts import command
 from weirtest import capture, check, counters_sample, datagram, equal, framed, opaque, wait_equal
 from weirtest.captures import replay

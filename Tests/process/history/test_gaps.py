@@ -68,7 +68,9 @@ def test_times_in_seconds(directory):
             ]:
                 equal(seconds, server.get(f"{path}?{seconds}").text, server.get(f"{path}?{milliseconds}").text)
         for query in ["from=0", "from=1000&to=60000", f"from={START}", "from=1970-01-20T16:13:20Z", "from=-2810w"]:
-            equal(f"{query} has no warning", server.get(f"/history/flows/ALL/json?{query}").headers.get("warning"), None)
+            equal(
+                f"{query} has no warning", server.get(f"/history/flows/ALL/json?{query}").headers.get("warning"), None
+            )
 
 
 def test_truncated_segment(directory):

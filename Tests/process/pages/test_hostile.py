@@ -74,7 +74,7 @@ def names_are_text(server, browser, base):
     page = browser.page(records_requests=True)
     for path, place in [("html/agents.html", "#agents"), ("html/index.html", "#ports"),
                         ("html/metrics.html?metric=ifinoctets", "#rows"), ("html/metrics.html?metric=host_name", "#rows"),
-                        ("html/flows.html?name=urls", "#flows"), ("html/flows.html?keys=url,agent&view=sankey", "#sankey"),
+                        ("html/flows.html?name=urls", "#flows"), ("html/flows.html?keys=url,agent&mode=max&view=sankey", "#sankey"),
                         ("html/switch.html?agent=192.0.2.1", "#ports"), ("html/switch.html?agent=192.0.2.1", "#metrics"),
                         ("html/port.html?agent=192.0.2.1&ifindex=1", "#title"), ("html/host.html?address=192.0.2.1", "#subtitle"),
                         ("html/path.html?source=10.0.0.1", "#hops"), ("html/path.html?source=10.0.0.1", "#fabric"),

@@ -147,7 +147,7 @@ def test_without_databases(browser: Browser, directory: pathlib.Path) -> None:
         equal("it is said once", console.text(".accuracy"), "")
         screenshot(console, "without-databases")
         commands = console.text("#internet pre")
-        equal("two commands", len(commands.splitlines()), 2)
+        check("they install it from contrib", "contrib" in commands and "apt install geoipupdate" in commands, commands)
         check("the manual has the same", commands in (ROOT / "deploy/docs/console.md").read_text(encoding="utf-8"))
 
         show_attack(console, filter=f"ipdestination={SERVER}", kind="udp")

@@ -35,7 +35,7 @@ def check_paths(trial: Trial) -> None:
 def contradicted_hops(trial: Trial, verdict: dict[str, Any]) -> Iterator[str]:
     hops = verdict["hops"]
     flow = trial.flows(filter=verdict["filter"]).whole
-    query = {"keys": "agent", "filter": verdict["filter"], "aggMode": "max", "n": 100}
+    query: dict[str, Any] = {"keys": "agent", "filter": verdict["filter"], "aggMode": "max", "n": 100}
     sampled = trial.flows(**query).rows
     # A path has the topology at the end of its interval, when a switch may have another address. It omits servers.
     recent = trial.flows(trial.span.last_quarter, **query).rows
