@@ -24,7 +24,7 @@ def traffic():
 def configure(node, network):
     for letter in LETTERS:
         put(node, f"/label/{letter}/json", **network.rule(letter))
-    put(node, "/notification/noc/json", url="http://127.0.0.1:1/s3cret")
+    put(node, "/notification/noc/json", url="http://127.0.0.1:1/s3cret", problems=False)
     put(node, "/flow/pairs/json", keys="ipsource", value="bytes")
     # Only the dated facts say to whom these ports belonged before.
     rule = network.rule(LETTERS[0]) | {"labels": {"customer": "successor"}}
