@@ -48,8 +48,8 @@ def contradicted_hops(trial: Trial, verdict: dict[str, Any]) -> Iterator[str]:
         inputs = [branch.get("input", {}).get("ifindex") for branch in hop["branches"]]
         if sum(other["agent"] == hop["agent"] for other in hops) == 1 or not all(inputs):
             return sampled.get(hop["agent"])
-        at_inputs = f"({verdict['filter']})&inputifindex={','.join(inputs)}"
-        return trial.flows(**query | {"filter": at_inputs}).rows.get(hop["agent"])
+        at_inputs: dict[str, Any] = query | {"filter": f"({verdict['filter']})&inputifindex={','.join(inputs)}"}
+        return trial.flows(**at_inputs).rows.get(hop["agent"])
 
     # Switches with the same number are alternatives, so they share the flow.
     for number in sorted({hop["hop"] for hop in hops}):
