@@ -21,6 +21,9 @@ package struct SecurityWarnings: Sendable {
     private let outbound: OutboundGate
     private let certificates: [CertificateExpiry]
 
+    /// The console shows every warning on every page.
+    private static let rulesMax: Int = 10
+
     package init(
         definitions: @escaping @Sendable () -> DefinitionSet,
         ingest: @escaping @Sendable () -> IngestCounters.Snapshot, cluster: ClusterView?, outbound: OutboundGate,
@@ -47,7 +50,13 @@ package struct SecurityWarnings: Sendable {
             .unpromotedCopy: unpromotedCopy, .mitigationSuspended: suspendedMitigation,
             .unprotectedSecrets: cluster?.secretWarnings ?? [], .certificateExpiry: expiringCertificates,
         ]
-        return texts.flatMap { code, texts in texts.map { ResponseWarning(code, $0) } }
+        return texts.flatMap { code, texts in texts.map { ResponseWarning(code, $0) } } + rulesWithoutAddress
+    }
+
+    private var rulesWithoutAddress: [ResponseWarning] {
+        definitions().rulesWithoutAddress.prefix(Self.rulesMax).map { name, warning in
+            ResponseWarning(.suspectDefinition, "BGP rule \(name): \(warning.message).", ["member": warning.place])
+        }
     }
 
     private var expiringCertificates: [String] {

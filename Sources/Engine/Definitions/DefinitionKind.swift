@@ -164,7 +164,7 @@ package enum DefinitionKind: Int, CaseIterable, Sendable {
                 details: """
                     A FlowSpec rule: routers apply `then` to packets that satisfy every condition in `match`. Comparisons are written \
                     `=53`, `>=1024&<2048` or `=80|=443`, and flags `=SA`. `traffic-rate` is in bytes per second; 0 discards. A rule that \
-                    matches all packets requires `force`. `ttl` and `whileUp` work as for routes.
+                    matches all packets or discards all TCP requires `force`. `ttl` and `whileUp` work as for routes.
                     """,
                 schema: """
                     {"type":"object","required":["match","then"],"properties":{"match":{"type":"object"},"then":{"type":"object"},\

@@ -67,6 +67,11 @@ package struct PacketMatch: Hashable, Sendable {
         prefixes.values.allSatisfy { $0.length == 0 } && conditions.allSatisfy { $0.value.isAlwaysTrue(for: $0.key) }
     }
 
+    /// Whether its condition on the protocol, if any, holds for this one.
+    package func admits(protocol number: UInt8) -> Bool {
+        conditions[.protocol]?.holds(for: UInt16(number), isBits: false) ?? true
+    }
+
     /// Components with more comparisons than FRR accepts: it resets the session instead.
     package var overlongComponents: [Component] {
         Component.allCases.filter { conditions[$0]?.encodedCount(for: $0) ?? 0 > PacketMatch.portableComparisonsMax }
@@ -251,7 +256,7 @@ package struct PacketMatch: Hashable, Sendable {
             (0...component.valueMax).allSatisfy { holds(for: $0, isBits: component.letters != nil) }
         }
 
-        private func holds(for value: UInt16, isBits: Bool) -> Bool {
+        func holds(for value: UInt16, isBits: Bool) -> Bool {
             var holds = false
             var isChoice = true
             for (place, comparison) in comparisons.enumerated() {

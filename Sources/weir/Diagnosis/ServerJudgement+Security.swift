@@ -8,10 +8,12 @@ struct ServerWarning: Sendable {
     /// nil for a code that this program does not know.
     let code: WarningCode?
     let text: String
+    let member: String?
 
     init?(_ json: JSONValue) {
         guard let text = json["text"]?.text else { return nil }
         self.text = harmless(text, lengthMax: 400)
+        member = json["member"]?.text
         code = json["code"]?.text.flatMap(WarningCode.init(rawValue:))
     }
 }
@@ -41,7 +43,13 @@ extension ServerJudgement {
 
     /// A real recovery that stays silent misses every incident.
     private static func finding(of warning: ServerWarning) -> Finding {
-        warning.code == .unpromotedCopy
+        if warning.code == .suspectDefinition {
+            // A rule that lacks `force` is not advertised.
+            return Finding(
+                weight: warning.member == "force" ? .fault : .hint, what: warning.text,
+                advice: "Check the rule in /bgp/flow/json. Releases up to 0.7 left out an address that was null.")
+        }
+        return warning.code == .unpromotedCopy
             ? .fault(
                 warning.text, advice: "During a restore drill this is intended. See the backup page of the manual.")
             : .hint(warning.text, advice: "See the security page of the manual.")

@@ -132,6 +132,21 @@ import Testing
         #expect(throws: DefinitionError.self) { try set([(.neighbor, "a", neighbor), (.neighbor, "b", neighbor)]) }
     }
 
+    @Test(arguments: [
+        ("{match:{protocol:6},then:{'traffic-rate':0}}", false),
+        ("{match:{protocol:'!=17',version:6},then:{'traffic-rate':'0.0'}}", false),
+        ("{match:{protocol:6},then:{'traffic-rate':0},force:true}", true),
+        ("{match:{protocol:6,destination:'0.0.0.0/0'},then:{'traffic-rate':0}}", true),
+        ("{match:{protocol:6,port:445},then:{'traffic-rate':0}}", true),
+        ("{match:{protocol:6},then:{'traffic-marking':10}}", true),
+        ("{match:{protocol:47},then:{'traffic-rate':0}}", true),
+    ])
+    func aStoredRuleDiscardsAllTCPOnlyIfItSaysSo(_ rule: String, _ isAdvertised: Bool) throws {
+        var restored = DefinitionSet.empty
+        _ = restored.restore(try DefinitionDocument(json: json("{rules:{a:\(rule)}}")), reservedMetricNames: [])
+        #expect(restored.rules.count == 1 && restored.routingPlan.offers.count == (isAdvertised ? 1 : 0))
+    }
+
     @Test func timeToLive() throws {
         let route = #"{"prefix":"203.0.113.7","nexthop":"198.51.100.1","ttl":60}"#
         let rule = #"{"match":{"protocol":"=17"},"then":{"traffic-rate":"0"}}"#

@@ -31,7 +31,7 @@ struct SelectorTests {
         Template(.flow, "match", "{value:'bytes',match:@}"),
         Template(.neighbor, "families", "{address:'198.51.100.1',as:65000,families:@}"),
         Template(.route, "neighbors", "{prefix:'203.0.113.7',nexthop:'198.51.100.1',neighbors:@}"),
-        Template(.rule, "neighbors", "{match:{protocol:6},\(discard),neighbors:@}"),
+        Template(.rule, "neighbors", "{match:{protocol:17},\(discard),neighbors:@}"),
         Template(.source, "agents", "{neighbor:'edge',agents:@}"),
         Template(.protection, "neighbors", "{mode:'ask',neighbors:@}"),
         Template(.protection, "tunnels[0].key", "{tunnels:[{\(tunnel),key:@}]}"),

@@ -20,6 +20,12 @@ struct RoutingState: Sendable {
                 states.set(neighbor, .string(state.text))
             }
             shown.set("state", .object(states))
+        } else if kind == .rule {
+            var states = JSONObject()
+            for neighbor in set.neighbors.keys.ordered() {
+                states.set(neighbor, .string(AdjRIBOut.State.refused("discarding all TCP needs force").text))
+            }
+            shown.set("state", .object(states))
         } else if let source = set.sources[name], kind == .source {
             var state = JSONObject()
             for neighbor in Set([source.neighbor, source.neighbor6].map(set.neighborName)).ordered() {

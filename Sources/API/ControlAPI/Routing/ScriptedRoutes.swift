@@ -181,7 +181,7 @@ private struct Scripted: Sendable {
     /// What a rule does that is taken back does not matter.
     private static let anything = {
         var actions = JSONObject()
-        actions.set("traffic-rate", .string("0"))
+        actions.set("traffic-action", .string("none"))
         return JSONValue.object(actions)
     }()
 

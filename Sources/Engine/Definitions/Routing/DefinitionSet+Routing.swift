@@ -80,9 +80,18 @@ extension DefinitionSet {
 
     /// What is to be announced under a name; nil for what is never announced.
     package func offer(of kind: DefinitionKind, name: String) -> RoutingPlan.Offer? {
+        if kind == .rule, rules[name]?.isWithheld == true { return nil }
         var offer = definition(of: kind, name: name)?.offer
         if let names = offer?.neighbors, !names.isEmpty { offer?.neighbors = names.map(neighborName) }
         return offer
+    }
+
+    /// The rules that may apply to more addresses than was meant, the withheld ones first. Those of scripts are left
+    /// out, because they end with their session.
+    package var rulesWithoutAddress: [(name: String, warning: DefinitionError)] {
+        let found = rules.filter { $0.value.terms.onlySession == nil && $0.value.missingAddress != nil }
+        return found.ordered { ($0.value.isWithheld ? 0 : 1, $0.key) < ($1.value.isWithheld ? 0 : 1, $1.key) }
+            .compactMap { rule in rule.value.missingAddress.map { (rule.key, $0) } }
     }
 
     /// The number of routes or rules that are only for this neighbor and end with its session.

@@ -45,6 +45,33 @@ package struct RuleDefinition: DefinitionValue, Hashable {
         guard announcement.fitsMessage else {
             throw DefinitionError(.limitExceeded, at: "", "the rule is too large for one UPDATE message")
         }
+        if isWithheld, let missingAddress { warnings.append(DefinitionWarning(missingAddress, isRefusal: true)) }
+    }
+
+    /// Releases up to 0.7 stored `"destination":null` like an omitted member, so only `force` or a prefix shows that
+    /// all addresses are meant.
+    private var lacksAddress: Bool {
+        !terms.isForced && !match.contains { ["destination", "source"].contains($0.name) }
+    }
+
+    /// Whether it lacks an address and would discard all TCP, which includes the sessions that could undo it.
+    package var isWithheld: Bool {
+        guard lacksAddress, match.allSatisfy({ ["protocol", "version"].contains($0.name) }) else { return false }
+        guard then.contains(where: { $0.name == PacketAction.rate.rawValue && Float($0.text) == 0 }) else {
+            return false
+        }
+        var packets = PacketMatch(isIPv6: false)
+        for member in match where member.name == "protocol" { try? packets.set(.protocol, to: member.text) }
+        return packets.admits(protocol: 6)
+    }
+
+    /// nil unless the rule may apply to more addresses than its author meant.
+    package var missingAddress: DefinitionError? {
+        guard lacksAddress else { return nil }
+        let advice: String = "add a destination or source, or \"force\":true if all addresses are intended"
+        return isWithheld
+            ? DefinitionError(.missing, at: "force", "a rule that discards all TCP is not advertised; \(advice)")
+            : DefinitionError(.missing, at: "match", "the rule applies to all addresses; \(advice)")
     }
 
     private static func read(_ members: MemberReader, _ warnings: inout [DefinitionWarning]) throws(DefinitionError)
@@ -141,7 +168,10 @@ package struct RuleDefinition: DefinitionValue, Hashable {
         do throws(RuleError) { try body() } catch { throw DefinitionError(.badValue, at: place, error.message) }
     }
 
-    package func warnings(in scope: NameScope) -> [DefinitionWarning] { scope.set.absentNeighbors(terms.neighbors) }
+    package func warnings(in scope: NameScope) -> [DefinitionWarning] {
+        let ofAddresses: [DefinitionWarning] = missingAddress.map { [DefinitionWarning($0, isRefusal: false)] } ?? []
+        return ofAddresses + scope.set.absentNeighbors(terms.neighbors)
+    }
 
     package var json: JSONValue {
         var object = JSONObject()
