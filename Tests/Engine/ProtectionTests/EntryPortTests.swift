@@ -74,6 +74,20 @@ struct EntryPortTests {
         #expect(!network.detector.takeEntryPortRequest())
     }
 
+    @Test("an inferred total does not prolong an automatic mitigation")
+    func noProlongation() throws {
+        var network = Simulation(try automatic())
+        network.run(seconds: 0.2)
+        network.detector.use(entryPorts: routers, parallel: [])
+        try spread(400_000, in: &network)
+        network.run(seconds: 5)
+        #expect(network.mitigations.count == 1)
+        try spread(40_000, in: &network)
+        network.run(seconds: 30)
+        #expect(network.mitigations.isEmpty)
+        #expect(network.detector.needsApproval(try #require(network.detector.attacks.first)))
+    }
+
     @Test("an inferred total needs approval until it is certain")
     func approval() throws {
         var network = Simulation(try automatic())

@@ -30,6 +30,12 @@ TTLS = {
     "varied": lambda draw: draw.choice([64, 128, 255]) - round(draw.gauss(14, 3)),
     "random": lambda draw: draw.randrange(20, 250),
 }
+# The source and the destination at each hop.
+MACS = {
+    "unrelated": lambda hop: (100 + hop, hop),
+    "routed": lambda hop: (hop, hop + 1),
+    "bridged": lambda hop: (100, 0),
+}
 
 
 def udp(macs, ttl, source, destination, ports):
@@ -37,7 +43,7 @@ def udp(macs, ttl, source, destination, ports):
     return mac(macs[1]) + mac(macs[0]) + b"\x08\x00" + ip + struct.pack(">4H", *ports, 980, 0)
 
 
-def flood(paths, factor, ttls="equal", times=(2, 12), is_two_way=False):
+def flood(paths, factor, ttls="equal", times=(2, 12), is_two_way=False, macs="unrelated"):
     """NTP from spoofed sources, at a multiple of the threshold. Every hop samples independently."""
     draw, network, victim = random.Random(1), Network(), socket.inet_aton("192.0.2.7")
     hops = [hop for path in paths for hop in path]
@@ -49,7 +55,7 @@ def flood(paths, factor, ttls="equal", times=(2, 12), is_two_way=False):
         seconds = times[0]
         while (seconds := seconds + draw.expovariate(factor * THRESHOLD / len(paths) / 1000)) < times[1]:
             remote = struct.pack(">I", 0x6440_0000 + draw.getrandbits(22))
-            header = udp((100 + number, number), TTLS[ttls](draw) - routers, remote, victim, (123, 5000))
+            header = udp(MACS[macs](number), TTLS[ttls](draw) - routers, remote, victim, (123, 5000))
             network.receive(name, port, header, output=6, times=[seconds])
             if is_two_way:
                 header = udp((200 + number, 300 + number), 64 - behind[number], victim, remote, (5000, 443))
@@ -85,10 +91,49 @@ def test_core_is_not_added(directory):
         check_total(ongoing(server)[ATTACK])
 
 
-@pytest.mark.parametrize(("ttls", "is_two_way"), [("equal", True), ("varied", False), ("random", False)])
-def test_routers_in_series(directory, ttls, is_two_way):
-    with replayed(*options(directory, flood(SERIES, 0.75, ttls, (2, 20), is_two_way))) as server:
+@pytest.mark.parametrize(
+    ("ttls", "is_two_way", "macs"),
+    [
+        ("equal", True, "unrelated"),
+        ("varied", False, "unrelated"),
+        ("random", True, "unrelated"),
+        ("random", False, "routed"),
+        ("random", False, "bridged"),
+    ],
+)
+def test_routers_in_series(directory, ttls, is_two_way, macs):
+    with replayed(*options(directory, flood(SERIES, 0.75, ttls, (2, 20), is_two_way, macs))) as server:
         equal("no attack", ever_seen(server), [])
+
+
+def test_ordinary_traffic_shows_the_order(directory):
+    network = flood(SERIES, 0.75, "random", (2, 20))
+    for number, (name, port, routers) in enumerate(SERIES[0]):
+        for host in range(1, 4):
+            header = udp(
+                MACS["unrelated"](number), 56 - routers, bytes([100, 0, 0, host]), bytes([192, 0, 2, 9]), (9, 9)
+            )
+            network.receive(name, port, header, output=6, times=[tick / 4 for tick in range(80)])
+    with replayed(*options(directory, network)) as server:
+        equal("no attack", ever_seen(server), [])
+
+
+@pytest.mark.parametrize(("paths", "factor"), [(PARALLEL, 3), (SERIES, 0.75)], ids=["parallel", "series"])
+def test_unknown_order_is_reported_and_not_mitigated(directory, paths, factor):
+    """In both, each router has 0.75 times the threshold, random TTLs and MAC addresses of its own."""
+    with replayed(*options(directory, flood(paths, factor, "random"), aggMode="sum")) as server:
+        summed = ongoing(server)[ATTACK]
+    with replayed(*options(directory, flood(paths, factor, "random"))) as server:
+        attack = ongoing(server)[ATTACK]
+    check_total(attack)
+    equal("as early as at one router", attack["began"], summed["began"])
+    equal("it waits", (attack["needsApproval"], attack["actions"]), (True, []))
+    check("and says why", "may count a packet twice" in attack["warning"], attack)
+
+
+def test_varied_ttls_show_parallel_routers(directory):
+    with replayed(*options(directory, flood(PARALLEL, 3, "varied", (2, 40)))) as server:
+        equal("it is reported", ever_seen(server), [ATTACK])
 
 
 def test_inferred_total_needs_approval(directory):

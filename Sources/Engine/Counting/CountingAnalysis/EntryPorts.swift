@@ -1,5 +1,6 @@
 // The ports whose samples DDoS detection may add up: those at which the lower bound of the counting rules has nearly
-// all packets. A sum that is too high would be a false attack, so a verdict that may rest on chance is left out.
+// all packets. A sum that is too high would be a false attack, so a verdict that may rest on chance is left out. Ports
+// that the rules leave undecided are added if nothing suggests an earlier one, but that sum is never certain.
 
 internal import AgentRecords
 package import Bytes
@@ -14,12 +15,7 @@ package struct EntryPorts: Equatable, Sendable {
     /// Subsets that need no inference: the stated edge ports, and the ports that are equally far from their sources.
     package private(set) var parallel: [Ports] = []
 
-    private struct Port: Hashable, Comparable {
-        let agent: IPAddress
-        let ifIndex: UInt32
-
-        static func < (a: Port, b: Port) -> Bool { (a.agent, a.ifIndex) < (b.agent, b.ifIndex) }
-    }
+    private typealias Port = SwitchPort
 
     private struct Traffic {
         var verdicts: VerdictMix = VerdictMix()
@@ -31,6 +27,8 @@ package struct EntryPorts: Equatable, Sendable {
         var nearest: (depth: Int, packets: Double) = (.max, 0)
 
         var isEntry: Bool { verdicts.low >= (1 - CountingRules.resolution) * verdicts.packets }
+        /// Forged TTLs make a few packets look repeated.
+        var mayBeEntry: Bool { verdicts.high >= 0.9 * verdicts.packets }
 
         mutating func add(_ position: PathPosition, _ verdict: CountingVerdict, packets: Double) {
             verdicts.add(verdict, packets: packets)
@@ -49,11 +47,13 @@ package struct EntryPorts: Equatable, Sendable {
 
     package init(_ evidence: CountingEvidence, _ rules: CountingRules, _ known: KnownPorts) {
         guard !evidence.isOverLimit else { return }
-        let entries: [Port: Traffic] = Self.traffic(in: evidence, rules).filter(\.value.isEntry)
+        let inputPort: (FlowObservation) -> Port? = Self.inputPorts(in: evidence)
+        let candidates: [Port: Traffic] = Self.traffic(in: evidence, rules, at: inputPort).filter(\.value.mayBeEntry)
+        let order: PortOrder = PortOrder(evidence, samplesMin: Self.conclusiveSamples, port: inputPort)
         let sent: [Port: Double] = Self.samplesByOutput(in: evidence)
-        let coarsest: Double = entries.values.map(\.scale).max() ?? 1
+        let coarsest: Double = candidates.values.filter(\.isEntry).map(\.scale).max() ?? 1
         var byDepth: [Int: Ports] = [:]
-        for (port, traffic) in entries.ordered(by: { $0.key < $1.key }) {
+        for (port, traffic) in candidates.ordered(by: { $0.key < $1.key }) {
             // Behind a router, the nearest sources are further away. A few samples have equal depths by chance, and so
             // have random TTLs, which include the initial ones.
             let hasKnownDepth: Bool =
@@ -62,9 +62,12 @@ package struct EntryPorts: Equatable, Sendable {
             // The rules find borders by the packets that leave through them, and hosts by their initial TTLs.
             let hasBothDirections: Bool = sent[port, default: 0] >= Self.conclusiveSamples
             let hasHosts: Bool = 2 * traffic.attached > traffic.verdicts.packets
-            guard isStated || hasKnownDepth || hasBothDirections || hasHosts else { continue }
+            let isUnexplained: Bool = !hasBothDirections && known.neighbors[port.agent]?[port.ifIndex] == nil
+            let seemsFirst: Bool = isUnexplained && !order.mayFollowOtherAgent(port)
+            let isShown: Bool = traffic.isEntry && (isStated || hasKnownDepth || hasBothDirections || hasHosts)
+            guard isShown || seemsFirst else { continue }
             all[port.agent, default: []].append(port.ifIndex)
-            guard isStated || hasKnownDepth else { continue }
+            guard isShown, isStated || hasKnownDepth else { continue }
             let depth: Int = isStated ? Self.stated : traffic.nearest.depth
             byDepth[depth, default: [:]][port.agent, default: []].append(port.ifIndex)
         }
@@ -72,18 +75,26 @@ package struct EntryPorts: Equatable, Sendable {
     }
 
     /// Like detection, it reads the egress samples only of agents that take no others.
-    private static func traffic(in evidence: CountingEvidence, _ rules: CountingRules) -> [Port: Traffic] {
+    private static func inputPorts(in evidence: CountingEvidence) -> (FlowObservation) -> Port? {
         let ingressAgents: Set<IPAddress> = Set(evidence.points.lazy.filter(\.id.isIngress).map(\.id.agent))
+        return { observation in
+            let point: ObservationPoint = evidence.points[Int(observation.point)].id
+            guard let input = evidence.ingressPort(of: observation).input, input != 0 else { return nil }
+            return point.isIngress || !ingressAgents.contains(point.agent) ? Port(point.agent, input) : nil
+        }
+    }
+
+    private static func traffic(
+        in evidence: CountingEvidence, _ rules: CountingRules, at inputPort: (FlowObservation) -> Port?
+    ) -> [Port: Traffic] {
         let exceptions: [CountingRules.Exceptions] = evidence.points.map { rules.exceptions(of: $0.id.agent) }
         var ports: [Port: Traffic] = [:]
         for (observation, amount) in evidence.observations {
             let point: CountingEvidence.Point = evidence.points[Int(observation.point)]
             let ingressPort: IngressPort = evidence.ingressPort(of: observation)
-            guard let input = ingressPort.input, input != 0 else { continue }
-            guard point.id.isIngress || !ingressAgents.contains(point.id.agent) else { continue }
+            guard let port = inputPort(observation) else { continue }
             let verdict: CountingVerdict = rules.verdict(
                 for: observation.packet, at: ingressPort, exceptions[Int(observation.point)])
-            let port: Port = Port(agent: point.id.agent, ifIndex: input)
             var traffic: Traffic = ports[port] ?? Traffic()
             traffic.add(observation.packet.position, verdict, packets: Double(amount.packets))
             traffic.scale = max(traffic.scale, Double(point.scale))
@@ -95,7 +106,7 @@ package struct EntryPorts: Equatable, Sendable {
     private static func samplesByOutput(in evidence: CountingEvidence) -> [Port: Double] {
         var samples: [Port: Double] = [:]
         for (observation, amount) in evidence.observations where observation.output != 0 {
-            let port: Port = Port(agent: evidence.agent(of: observation), ifIndex: observation.output)
+            let port: Port = Port(evidence.agent(of: observation), observation.output)
             samples[port, default: 0] += Double(amount.samples)
         }
         return samples

@@ -38,7 +38,7 @@ package struct FloodSample: Hashable, Sendable {
     package var isEdge = false
     /// Whether the agent reports that it dropped the packet.
     package var isDiscarded = false
-    /// Whether the samples of its port stand for more packets than it has counted, and the true rate is undecided.
+    /// Whether its sampling rate may be too high: the counters of its port contradict it, or have yet to confirm it.
     package var isRateSuspected = false
 
     package init(_ packet: FloodPacket, packets: Double, time: Int64, agent: IPAddress, datagram: UInt32) {

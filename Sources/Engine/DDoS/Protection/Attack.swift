@@ -107,7 +107,7 @@ package struct Attack: Sendable {
     var exposedTunnels: [Tunnel] = []
     /// The detector's `suspension`, if the attack needs approval because of it.
     var suspension: String?
-    /// Whether its proof may rest on samples that stand for more packets than their port has counted.
+    /// Whether it is proven only with samples whose sampling rate is suspected.
     var isRateUncertain = false
 
     /// What limits its mitigation, for the operator.

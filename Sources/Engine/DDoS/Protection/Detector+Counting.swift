@@ -87,9 +87,8 @@ extension Detector {
     ) {
         let time = Double(sample.time) / 1e9
         guard !track.thresholds.isEmpty || track.isAttacked else { return }
-        if sample.isRateSuspected { noteSuspectedRate(in: track) }
         let known = track.series.count
-        var certain: RateEstimate?
+        var certain: Proof?
         var isProfiled: Bool = explanation != .certain
         switch pass {
         case .first:
@@ -100,15 +99,15 @@ extension Detector {
             guard !retained.contains(ObjectIdentifier(track)) else { return }
             if track.attack?.isReported == true { isProfiled = false }
         }
-        var inferred: RateEstimate?
+        var inferred: Proof?
         if let currentEntry, explanation == .none {
             inferred = count(sample, at: time, .entryPorts, of: track, isExplained: false)
-            let parallel: RateEstimate? = currentEntry.parallelSet.flatMap {
+            let parallel: Proof? = currentEntry.parallelSet.flatMap {
                 count(sample, at: time, .parallelPorts($0), of: track, isExplained: false)
             }
             // A baseline may have been learned while the ports were unknown, from the traffic of single agents.
             let isComparable: Bool = parallel != nil && !isLearned(policy.groups[track.group])
-            if isComparable { certain = parallel } else { inferred = inferred ?? parallel }
+            if isComparable { certain = parallel.or(certain) } else { inferred = inferred.or(parallel) }
         }
         seriesCount += track.series.count - known
         if let proven = certain ?? inferred {
@@ -120,32 +119,32 @@ extension Detector {
     /// Counts a sample at the vantage points that need no inference.
     private func countAtAgent(
         _ sample: FloodSample, _ hashes: SampleHashes, at time: Double, in track: Track, isExplained: Bool
-    ) -> RateEstimate? {
+    ) -> Proof? {
         let vantage = Track.Vantage(.agent(sample.agent, sample.viewpoint), header)
         let series = track.series(at: vantage, hash: hashes.vantage, time: time, spares: &spareSeries)
         var proven = count(sample, at: time, series, of: track, isExplained)
         if case .undirectedPort = sample.viewpoint {
             var half = sample
             half.packets /= 2
-            proven = count(half, at: time, .undirected(sample.agent), of: track, isExplained: isExplained) ?? proven
+            proven = count(half, at: time, .undirected(sample.agent), of: track, isExplained: isExplained).or(proven)
         }
         if policy.aggregation == .sum ? sample.viewpoint != .egress : policy.aggregation == .edge && sample.isEdge {
-            proven = count(sample, at: time, .network, of: track, isExplained: isExplained) ?? proven
+            proven = count(sample, at: time, .network, of: track, isExplained: isExplained).or(proven)
         }
         return proven
     }
 
     private func count(
         _ sample: FloodSample, at time: Double, _ location: Track.Location, of track: Track, isExplained: Bool
-    ) -> RateEstimate? {
+    ) -> Proof? {
         let series: Series = track.series(at: Track.Vantage(location, header), time: time, spares: &spareSeries)
         return count(sample, at: time, series, of: track, isExplained)
     }
 
     /// - Parameter isCertain: whether the proof holds even if the inference of the entry ports is wrong.
-    private func record(
-        proof proven: RateEstimate, isCertain: Bool, by sample: FloodSample, in track: Track, isCovered: Bool
-    ) {
+    private func record(proof: Proof, isCertain: Bool, by sample: FloodSample, in track: Track, isCovered: Bool) {
+        let proven: RateEstimate = proof.estimate
+        judgeRate(of: track, by: proof, isCertain: isCertain)
         if now - (track.proven?.time ?? 0) > Detector.provenSeconds { track.provenSince = now }
         track.proven = (now, proven)
         if header != .learnedInner { track.lastVerified = now }
@@ -156,7 +155,6 @@ extension Detector {
         }
         guard track.isAttacked else { return }
         recordOrigin(of: track)
-        confirmRate(of: track)
         let becomesCertain: Bool = isCertain && track.attack?.isInferred == true
         if becomesCertain {
             track.attack?.isInferred = false
@@ -179,7 +177,7 @@ extension Detector {
 
     /// - Returns: the rate, if this sample completes the proof that it is above the thresholds.
     private func count(_ sample: FloodSample, at time: Double, _ series: Series, of track: Track, _ isExplained: Bool)
-        -> RateEstimate?
+        -> Proof?
     {
         let thresholds = track.thresholds
         let isNewSource = thresholds.sources != nil && series.isNew(sample.packet.source, at: time - phase)
@@ -193,9 +191,9 @@ extension Detector {
             return nil
         }
         if track.isAttacked { series.onset?.add(amount, at: time) }
-        let onset = series.excess.add(amount, datagram: sample.datagram, at: time, thresholds)
-        let proven = onset.map { $0.estimate(at: $0.latest) }
-        if let onset {
+        let found = track.prove(amount, of: sample, at: time, in: series)
+        let proven = found.map { Proof(estimate: $0.onset.estimate(at: $0.onset.latest), isTrusted: $0.isTrusted) }
+        if let onset = found?.onset {
             if series.onset == nil || !track.isAttacked { series.onset = onset }
             series.isWitness = true
             series.calm.restart(at: time)

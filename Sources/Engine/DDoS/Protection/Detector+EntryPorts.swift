@@ -133,7 +133,7 @@ extension Track {
 extension Attack {
     var inferenceWarning: String? {
         guard isInferred, key.scope != .outgoing else { return nil }
-        return
-            "the rate is a sum over several agents that the topology does not confirm, so a mitigation needs approval"
+        return "the rate is uncertain: it is a sum over several agents that the topology does not confirm and that "
+            + "may count a packet twice, so a mitigation needs approval"
     }
 }

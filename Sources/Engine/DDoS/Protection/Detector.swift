@@ -141,7 +141,7 @@ package final class Detector {
             for moment in stride(from: start, to: second, by: 1) { recordMoment(of: track, second: moment) }
         }
         track.attack?.confirmed = now
-        track.attack?.isRateUncertain = hasSuspectedRate(track)
+        track.attack?.isRateUncertain = track.isRateUncertain
         track.attack?.isUnverified = now - track.lastVerified >= Detector.provenSeconds
         track.attack?.isInferred = now - track.lastCertain >= Detector.provenSeconds
         cachedPlan = nil
@@ -164,6 +164,7 @@ package final class Detector {
         }
         for other in wider + [host.total].compactMap(\.self) where other.attack == nil {
             other.proven = nil
+            other.trusted = [:]
             for series in other.series { series.excess = ExcessEvidence() }
         }
     }

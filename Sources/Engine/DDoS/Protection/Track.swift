@@ -58,6 +58,8 @@ final class Track {
     var remainingHosts: Set<IPAddress> = []
     /// Of the samples of all agents together, however often they count a packet.
     var sum: ExcessEvidence = ExcessEvidence()
+    /// For the few series whose `excess` may have samples with a suspected sampling rate.
+    var trusted: [Vantage: TrustedEvidence] = [:]
     // Samples read the properties up to here.
     /// An attack is larger than all the rest, so tracks share this array until they change it.
     private var attackStorage = Track.noAttack
@@ -73,8 +75,10 @@ final class Track {
     var lastCertain: Double = -Double.infinity
     /// When `sum` was last near the thresholds.
     var lastSuspicion: Double = -Double.infinity
-    /// When it last had a sample with a suspected sampling rate.
-    var lastSuspectedRate: Double = -Double.infinity
+    /// When an excess was last proven without samples whose sampling rate is suspected.
+    var lastTrusted: Double = -Double.infinity
+    /// Whether the latest proofs need such samples.
+    var isRateUncertain: Bool = false
     /// During an attack on a prefix: when hosts inside it last exceeded their own thresholds.
     var provenHosts: [IPAddress: Double] = [:]
 
@@ -112,10 +116,18 @@ final class Track {
     /// Those that have seen the current attack stay.
     func removeSeries(where isObsolete: (Series) -> Bool) {
         series.removeAll { (!isAttacked || !$0.isWitness) && isObsolete($0) }
+        guard !trusted.isEmpty else { return }
+        trusted = trusted.filter { vantage, _ in series.find(vantage.hashValue) { $0.vantage == vantage } != nil }
     }
 
     /// The vantage points that have seen the attack; all of them after a takeover, until one has.
-    var witnesses: [Series] { series.contains(where: \.isWitness) ? series.filter(\.isWitness) : Array(series) }
+    var witnesses: [Series] {
+        let all: [Series] = series.contains(where: \.isWitness) ? series.filter(\.isWitness) : Array(series)
+        guard attack?.action != nil, attack?.decision == Attack.Decision.none else { return all }
+        // A sum that may count packets twice neither prolongs nor escalates a mitigation that nobody has approved.
+        let certain: [Series] = all.filter { $0.vantage.location != .entryPorts }
+        return certain.isEmpty ? all : certain
+    }
 
     /// The mean rate over some of the detector's seconds, of which the last may be incomplete.
     func rate(from first: Int, until end: Double) -> Load {

@@ -31,7 +31,7 @@ extension DatagramIngest {
                 DatagramStamp.digest(datagram)
             }
             record.payload = payload
-            record.isRateSuspected = isRateSuspected
+            record.isRateSuspected = isRateSuspected || awaitsRateCheck(sample)
             tap.with { $0.add(record) }
         }
     }
