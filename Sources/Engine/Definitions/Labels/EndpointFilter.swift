@@ -23,6 +23,8 @@ package struct EndpointFilter {
 
     /// Keeps the filter well below its size limit.
     private static let sharedAddressesMax = 500
+    /// So do these: pretests repeat the values of a condition. They are for selectors up to this size.
+    private static let pretestedBytesMax = 512, pretestedConditionsMax = 3
     /// Values of the label `kind`. The members of a LAG have its labels, and the kind of what it leads to.
     private static let hostKind = "host"
     private static let kindsWithoutEndpoint: Set = ["fabric", "lag", "unused"]
@@ -52,9 +54,7 @@ package struct EndpointFilter {
         let conditions: [SampleFilter] = selector.conditions.map {
             Self.comparison(of: SampleKey.outputPort.label($0.name), with: $0.values)
         }
-        let acceptsAnyPort: Bool = selector.conditions.allSatisfy {
-            $0.values.matches(nil) || $0.values.texts.contains(FlowKeys.absent)
-        }
+        let acceptsAnyPort: Bool = selector.conditions.allSatisfy(\.acceptsNoLabel)
         return acceptsAnyPort ? nil : filter(for: endpoint, to: .all(conditions))
     }
 
@@ -128,15 +128,35 @@ package struct EndpointFilter {
     }
 
     private func condition(at end: PacketEnd) -> SampleFilter {
-        .all(selector.conditions.map { Self.comparison(of: key(of: $0.name, at: end), with: $0.values) })
+        let comparisons: [SampleFilter] = selector.conditions.map {
+            Self.comparison(of: keys(of: $0.name, at: end).label, with: $0.values)
+        }
+        return .all(pretests(at: end) + comparisons)
     }
 
-    /// The key for the label of one end of a packet.
-    private func key(of name: String, at end: PacketEnd) -> SampleKey<String> {
+    /// Conditions that follow from the selector's, and reject most samples sooner. A scan evaluates a comparison once
+    /// for each combination of its inputs. The label of an end depends on the port and two addresses, so nearly every
+    /// sample has another combination. Each source of that label has a single input.
+    private func pretests(at end: PacketEnd) -> [SampleFilter] {
+        let byteCount: Int = selector.conditions.flatMap(\.values.texts).reduce(0) { $0 + $1.utf8.count + 1 }
+        guard byteCount <= Self.pretestedBytesMax else { return [] }
+        guard !selector.conditions.contains(where: \.acceptsNoLabel) else { return [] }
+        let literal = selector.conditions.filter { $0.values.patternCount == 0 }
+        return literal.prefix(Self.pretestedConditionsMax).compactMap { condition in
+            // The default shows `hasChangingFilter` that a sample without labels is rejected.
+            let tests: [SampleFilter] = keys(of: condition.name, at: end).sources.map {
+                Self.comparison(of: $0.defaulting(to: FlowKeys.absent), with: condition.values)
+            }
+            return tests.isEmpty ? nil : .any(tests)
+        }
+    }
+
+    /// The key for the label of one end of a packet, and the keys among whose values it chooses.
+    private func keys(of name: String, at end: PacketEnd) -> (label: SampleKey<String>, sources: [SampleKey<String>]) {
         typealias Label = SampleKey<String>
         let carriers = carriers[name] ?? Carriers()
         // Without a default, the packets count at the first port that has their tunnel.
-        guard !carriers.areOnlyVNIs else { return SampleKey.vni.label(name) }
+        guard !carriers.areOnlyVNIs else { return (SampleKey.vni.label(name), []) }
 
         let ofOuterAddress: Label = SampleKey.address(of: end, in: .first).label(name)
         let ofAddresses: [Label] = [ofOuterAddress, SampleKey.address(of: end, in: .inner).label(name)]
@@ -151,7 +171,8 @@ package struct EndpointFilter {
         let ofVNI: [Label] = carriers.segments.contains(.vni) ? [SampleKey.vni.label(name)] : []
         // A packet's first port shows the port and the VLAN of its source, but rarely those of its destination.
         let labels: [Label] = end == .source ? ofPort + ofVLAN + ofAddresses : ofAddresses + ofPort + ofVLAN
-        return Label.first(of: labels + ofVNI).defaulting(to: FlowKeys.absent)
+        let sources: [Label] = [port.label(name)] + ofAddresses + ofVLAN + ofVNI
+        return (Label.first(of: labels + ofVNI).defaulting(to: FlowKeys.absent), sources)
     }
 
     private static func comparison(of label: SampleKey<String>, with values: Wildcards) -> SampleFilter {
@@ -164,4 +185,8 @@ package struct EndpointFilter {
         if !literals.isEmpty { alternatives.append(label.isIn(literals, orMissing: values.texts.contains(""))) }
         return .any(alternatives)
     }
+}
+
+extension LabelSelector.Condition {
+    fileprivate var acceptsNoLabel: Bool { values.matches(nil) || values.texts.contains(FlowKeys.absent) }
 }
