@@ -24,6 +24,9 @@ package struct LabelRule: DefinitionValue {
 
     package static func == (a: LabelRule, b: LabelRule) -> Bool { a.json == b.json }
 
+    var isForDevices: Bool { prefixes.isEmpty && segments.isEmpty }
+    /// Whether `ports` is its only condition.
+    var hasOnlyPorts: Bool { !ports.isEmpty && switches.isEmpty && name == nil && description == nil }
     var isForPorts: Bool { !ports.isEmpty || description != nil }
     package var itemCount: Int { switches.texts.count + ports.texts.count + prefixes.count + segments.count }
 
@@ -69,7 +72,7 @@ package struct LabelRule: DefinitionValue {
     }
 
     func listsSwitch(_ device: LabeledDevice) -> Bool {
-        prefixes.isEmpty && segments.isEmpty && (switches.isEmpty || switches.matchesAny(of: device.spellings))
+        isForDevices && (switches.isEmpty || switches.matchesAny(of: device.spellings))
     }
 
     /// Whether its conditions on the switch hold.

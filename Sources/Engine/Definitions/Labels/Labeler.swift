@@ -84,12 +84,14 @@ package struct RuleOutcome: Equatable, Sendable {
 
 package struct Labeler: Sendable {
     private let rules: [(key: String, value: LabelRule)]
+    private let index: RuleIndex
     private let imported: ImportedLabels
     private let importedByName: HostNameIndex<Int>
     private var importedByAddress: [IPAddress: Set<Int>] = [:]
 
     package init(rules: [String: LabelRule] = [:], imported: ImportedLabels = ImportedLabels()) {
         self.rules = rules.ordered { $0.key < $1.key }
+        index = RuleIndex(self.rules.map(\.value))
         self.imported = imported
         importedByName = HostNameIndex(imported.devices.enumerated().map { ($1.name, $0) })
         for (index, device) in imported.devices.enumerated() {
@@ -114,24 +116,42 @@ package struct Labeler: Sendable {
         return all
     }
 
-    /// Of each rule, before any device is counted.
-    package var initialOutcomes: [String: RuleOutcome] {
-        rules.reduce(into: [:]) { outcomes, rule in
-            let counts = LabelCounts(prefixes: rule.value.prefixes.count, segments: rule.value.segments.count)
-            outcomes[rule.key, default: RuleOutcome()].counts = counts
+    /// The outcome of each rule in the entire network.
+    /// - Parameter devices: the results of ``label(_:)``.
+    package func total(of devices: [(outcomes: [String: RuleOutcome], hasAllPorts: Bool)]) -> [String: RuleOutcome] {
+        let incompleteCount: Int = devices.count { !$0.hasAllPorts }
+        // These can match a port that any switch has yet to report, also where the index has left them out.
+        let atAnySwitch: Set<String> = Set(rules.filter(\.value.hasOnlyPorts).map(\.key))
+        var all: [String: RuleOutcome] = [:]
+        for (name, rule) in rules {
+            var outcome = RuleOutcome()
+            outcome.counts = LabelCounts(prefixes: rule.prefixes.count, segments: rule.segments.count)
+            if rule.hasOnlyPorts { outcome.unknownSwitches = incompleteCount }
+            all[name] = outcome
         }
+        for device in devices {
+            for (name, outcome) in device.outcomes {
+                all[name]?.counts.add(outcome.counts)
+                if !device.hasAllPorts, atAnySwitch.contains(name) { all[name]?.unknownSwitches -= 1 }
+                all[name]?.unknownSwitches += outcome.unknownSwitches
+                if let error = outcome.error { all[name]?.error = error }
+            }
+        }
+        return all
     }
 
     /// - Returns: the outcomes of the rules that match.
     package func label(_ device: inout LabeledDevice) -> [String: RuleOutcome] {
-        guard !imported.devices.isEmpty || rules.contains(where: { $0.value.listsSwitch(device) }) else { return [:] }
+        let candidates = index.candidates(at: device) { device.ports.mapValues(\.namesForRules) }
+        guard !imported.devices.isEmpty || !candidates.isEmpty else { return [:] }
         let modelLabels = device.ports.mapValues(\.labels)
         for ifIndex in modelLabels.keys { device.ports[ifIndex]?.labels = [:] }
         applyImport(to: &device)
         var outcomes: [String: RuleOutcome] = [:]
         var work = 0
-        for (name, rule) in rules where rule.listsSwitch(device) {
-            let outcome = apply(rule, to: &device, &work)
+        for candidate in candidates {
+            let (name, rule) = rules[candidate.index]
+            let outcome = apply(rule, as: candidate, to: &device, &work)
             if outcome != RuleOutcome() { outcomes[name] = outcome }
         }
         // Samples name the members, while descriptions are usually on the LAG.
@@ -166,7 +186,9 @@ package struct Labeler: Sendable {
         }
     }
 
-    private func apply(_ rule: LabelRule, to device: inout LabeledDevice, _ work: inout Int) -> RuleOutcome {
+    private func apply(
+        _ rule: LabelRule, as candidate: RuleIndex.Candidate, to device: inout LabeledDevice, _ work: inout Int
+    ) -> RuleOutcome {
         var outcome = RuleOutcome()
         let limit = RuleMatch.workLimit(after: work)
         let match = RuleMatch(rule, at: device, work: &work, limit: limit)
@@ -176,7 +198,7 @@ package struct Labeler: Sendable {
             outcome.counts = LabelCounts(switches: 1)
         } else {
             var matches: [UInt32: LabelSet] = [:]
-            for (ifIndex, port) in match == nil ? [:] : device.ports where work < limit {
+            for (ifIndex, port) in match == nil ? [:] : candidate.select(from: device.ports) where work < limit {
                 matches[ifIndex] = match?.labels(
                     ofPort: ifIndex, names: port.namesForRules, description: port.description, work: &work)
             }

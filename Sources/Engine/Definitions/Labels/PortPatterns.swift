@@ -11,6 +11,8 @@ struct PortPatterns: Equatable, Sendable {
     private var byDevice: [String: Wildcards] = [:]
     private var byDevicePattern: [Wildcards: Wildcards] = [:]
 
+    private static let anySwitch = Wildcards(["*"])
+
     /// - Parameter requiresSwitch: whether a name without `*` needs one. It might be a switch by mistake.
     init(_ texts: [String], requiresSwitch: Bool) throws(DefinitionError) {
         self.texts = texts
@@ -41,6 +43,22 @@ struct PortPatterns: Equatable, Sendable {
     /// The patterns for the ports of the switch with these names.
     func patterns(forSwitch names: [String]) -> [Wildcards] {
         names.compactMap { byDevice[$0] } + byDevicePattern.compactMap { $0.matchesAny(of: names) ? $1 : nil }
+    }
+
+    /// The patterns for the ports of every switch.
+    var atAnySwitch: Wildcards? { byDevicePattern[Self.anySwitch] }
+
+    /// The switches that have further patterns.
+    var namedSwitches: Wildcards {
+        Wildcards(Array(byDevice.keys) + byDevicePattern.keys.filter { $0 != Self.anySwitch }.flatMap(\.texts))
+    }
+
+    /// The ports that it names at the switch with these names; nil if each port must be tried, or that is faster.
+    /// - Parameter ports: the ifIndexes, by all of their names.
+    func ifIndexes(among ports: [String: [UInt32]], atSwitch names: [String]) -> Set<UInt32>? {
+        let all: [Wildcards] = patterns(forSwitch: names)
+        guard !isEmpty, all.allSatisfy({ $0.patternCount == 0 && $0.texts.count <= ports.count }) else { return nil }
+        return Set(all.flatMap(\.literalMatches).flatMap { ports[$0] ?? [] })
     }
 
     /// Names of switches and of ports may contain both separators, so each separator gives a reading, unless one

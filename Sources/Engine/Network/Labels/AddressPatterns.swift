@@ -5,7 +5,7 @@ internal import Bytes
 
 package struct AddressPatterns: Hashable, Sendable {
     /// As Weir prints them.
-    private var addresses: Set<String> = []
+    private(set) var addresses: Set<String> = []
     /// In upper case, and without leading zeros.
     private var patterns: [[UInt8]] = []
 
@@ -21,6 +21,8 @@ package struct AddressPatterns: Hashable, Sendable {
             }
         }
     }
+
+    var hasWildcards: Bool { !patterns.isEmpty }
 
     /// - Parameter text: any value. Only an address can match.
     package func matches(_ text: String) -> Bool {

@@ -25,6 +25,16 @@ package struct Wildcards: Hashable, Sendable {
     /// The number of those with a `*`, which must be tried one by one.
     package var patternCount: Int { patterns.count }
 
+    /// All texts that those without a `*` match.
+    package var literalMatches: Set<String> { literals.union(addresses.addresses) }
+
+    /// Each text that a pattern matches begins with one of these.
+    var patternPrefixes: Set<ArraySlice<UInt8>> {
+        // An address has other notations than its pattern.
+        guard !addresses.hasWildcards else { return [[]] }
+        return Set(patterns.map { pattern in pattern.prefix { $0 != Self.star && $0 != Self.backslash } })
+    }
+
     /// Whether any of them matches. Only the empty pattern matches a missing value.
     package func matches(_ text: String?) -> Bool {
         if literals.contains(text ?? "") { return true }

@@ -67,15 +67,7 @@ struct LabelTracker {
     private static let settlingTime: Int64 = 300_000_000_000
 
     var outcomes: [String: RuleOutcome] {
-        var all = labeler.initialOutcomes
-        for record in records.values {
-            for (name, outcome) in record.outcomes {
-                all[name]?.counts.add(outcome.counts)
-                all[name]?.unknownSwitches += outcome.unknownSwitches
-                if let error = outcome.error { all[name]?.error = error }
-            }
-        }
-        return all
+        labeler.total(of: records.values.map { (outcomes: $0.outcomes, hasAllPorts: $0.inputs.hasAllPorts) })
     }
 
     /// Whether the current pass has yet to reach new devices, as at the start of a large fabric.
@@ -86,6 +78,11 @@ struct LabelTracker {
         guard newRules != rules || newImport != imported else { return false }
         retention.replace(rules ?? [:], by: newRules)
         if let imported, let newImport, imported != newImport { retention.replace(imported, by: newImport) }
+        if let rules, newImport == imported {
+            forgetRecords(in: RuleScope(changing: rules, to: newRules))
+        } else {
+            records = [:]
+        }
         rules = newRules
         imported = newImport
         labeler = Labeler(rules: newRules.dictionary, imported: newImport ?? ImportedLabels())
@@ -93,11 +90,20 @@ struct LabelTracker {
         if newImport == nil { prefixes.merge(retention.retained(of: table.prefixes)) { $0.inheriting($1) } }
         table.prefixes = PrefixLabels(prefixes.filter { !$0.value.isEmpty })
         table.segments = labeler.segments
-        records = [:]
+        // The inputs of all are compared at once, because a rule may be about a switch that has just been renamed.
         settled = []
         pending = []
         isCurrent = false
         return true
+    }
+
+    private mutating func forgetRecords(in scope: RuleScope) {
+        let devices = table.devices
+        records = records.filter { agent, record in
+            // A device without a name retains the labels of its previous one.
+            let others: [String?] = [record.inputs.assignedNames?.name, devices[agent]?.name]
+            return !scope.includes(agent, named: record.inputs.names + others.compactMap(\.self))
+        }
     }
 
     /// - Returns: whether anything has changed.

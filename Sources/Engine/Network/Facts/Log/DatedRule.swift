@@ -115,6 +115,8 @@ struct DatedRule: Equatable, Sendable {
     /// Before this time, it applies only where earlier rules and imports have no value; nil if it always applies.
     let fillsUntil: Int64?
 
+    func assigns(_ label: String) -> Bool { rule.labels[label] != nil }
+
     /// The versions of all rules, in the order of their names.
     static func all(in series: Series) -> [DatedRule] {
         series.items.ordered { $0.key < $1.key }.flatMap { name, facts in

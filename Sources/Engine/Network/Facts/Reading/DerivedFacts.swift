@@ -20,7 +20,7 @@ package final class DerivedFacts: Sendable {
     }
 
     let rules = Memo<IPAddress, Subject, [DatedRule]>()
-    let labels = Memo<String, PastLabeler, Label>(countMax: LabelSyntax.countMax)
+    let labels = Memo<String, [DatedRule], Label>(countMax: LabelSyntax.countMax)
     let roles = Memo<IPAddress, DeviceInput, PortTimelines<LAGRole?>?>()
     let presence = Memo<IPAddress, DeviceInput, PortTimelines<Bool?>>()
     let links = Memo<IPAddress, Subject, [UInt32: Dated<String?>]>()

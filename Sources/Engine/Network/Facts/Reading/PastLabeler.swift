@@ -5,9 +5,10 @@ internal import Bytes
 internal import Definitions
 internal import Labels
 
-struct PastLabeler: Equatable, Sendable {
+struct PastLabeler: Sendable {
     private let name: String
     private let rules: [DatedRule]
+    private let index: RuleIndex
 
     /// The limit for the work of rules is meant for the ports of one time. An ordinary rule takes fewer steps than this
     /// per port, and must not reach the limit only because a device has had many ports.
@@ -15,7 +16,8 @@ struct PastLabeler: Equatable, Sendable {
 
     init(_ name: String, rules: [DatedRule]) {
         self.name = name
-        self.rules = rules.filter { $0.rule.labels[name] != nil }
+        self.rules = rules.filter { $0.assigns(name) }
+        index = RuleIndex(self.rules.map(\.rule))
     }
 
     // MARK: Prefixes
@@ -100,12 +102,13 @@ struct PastLabeler: Equatable, Sendable {
         }
     }
 
-    /// False if no rule's conditions on the switch have ever held.
+    /// False if no rule can ever have matched the switch or one of its ports.
     func mayApply(to device: DeviceHistory) -> Bool {
         identities(of: device).contains { identity in
             var work = 0
-            return rules.contains {
-                RuleMatch($0.rule, at: identity, work: &work, limit: RuleMatch.workLimit(after: work)) != nil
+            return candidates(at: identity, of: device).contains {
+                let limit = RuleMatch.workLimit(after: work)
+                return RuleMatch(rules[$0.index].rule, at: identity, work: &work, limit: limit) != nil
             }
         }
     }
@@ -127,6 +130,10 @@ struct PastLabeler: Equatable, Sendable {
         Set(device.deviceNamesForRules.values).map { LabeledDevice(agent: device.agent, names: $0) }
     }
 
+    private func candidates(at identity: LabeledDevice, of device: DeviceHistory) -> [RuleIndex.Candidate] {
+        index.candidates(at: identity) { device.portNamesForRules.mapValues { $0.values.flatMap(\.self) } }
+    }
+
     private func ruleSources(at device: DeviceHistory) -> [ValueSource<UInt32>] {
         guard !rules.isEmpty else { return [] }
         let names = device.deviceNamesForRules
@@ -137,12 +144,15 @@ struct PastLabeler: Equatable, Sendable {
         var sources: [ValueSource<UInt32>] = []
         for identity in identities(of: device) {
             var work = 0
-            for dated in rules {
+            for candidate in candidates(at: identity, of: device) {
+                let dated: DatedRule = rules[candidate.index]
                 let limit = RuleMatch.workLimit(after: work)
                 guard let match = RuleMatch(dated.rule, at: identity, work: &work, limit: limit) else { continue }
                 var matches =
                     match.deviceLabels.map { [0: Dated(value(in: $0))] }
-                    ?? ports(of: device, descriptions, matching: match, &work, limit: limit)
+                    ?? ports(
+                        candidate.select(from: device.portNamesForRules), descriptions, matching: match, &work,
+                        limit: limit)
                 if let departure, let fillsUntil = dated.fillsUntil, departure <= fillsUntil {
                     matches = matches.filter { retained[$0.key] == nil && retained[0] == nil }
                 }
@@ -158,11 +168,11 @@ struct PastLabeler: Equatable, Sendable {
 
     /// A rule that is too expensive matches no port.
     private func ports(
-        of device: DeviceHistory, _ descriptions: [UInt32: Dated<String>], matching match: RuleMatch, _ work: inout Int,
-        limit: Int
+        _ portNames: [UInt32: Dated<[String]>], _ descriptions: [UInt32: Dated<String>], matching match: RuleMatch,
+        _ work: inout Int, limit: Int
     ) -> [UInt32: Dated<String?>] {
         var matches: [UInt32: Dated<String?>] = [:]
-        for (ifIndex, names) in device.portNamesForRules where work < limit {
+        for (ifIndex, names) in portNames where work < limit {
             let matched = names.combined(with: descriptions[ifIndex] ?? Dated("")) { names, description in
                 var steps = 0
                 let labels = match.labels(

@@ -38,7 +38,9 @@ package struct PastNetwork: Sendable {
 
     private func label(_ name: String) -> DerivedFacts.Label {
         let rules = cache.rules.value(for: .network, facts.log[.network].only(.rule)) { DatedRule.all(in: $0[.rule]) }
-        return cache.labels.value(for: name, PastLabeler(name, rules: rules), compute: DerivedFacts.Label.init)
+        return cache.labels.value(for: name, rules.filter { $0.assigns(name) }) {
+            DerivedFacts.Label(PastLabeler(name, rules: $0))
+        }
     }
 
     private func values(of label: DerivedFacts.Label, at agent: IPAddress) -> PortTimelines<String?> {
