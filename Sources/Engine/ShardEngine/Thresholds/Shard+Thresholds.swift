@@ -33,8 +33,8 @@ extension Shard {
             if let (reading, last) = view.lasting(watch.values[place].counter, source: source), case .number(let number) = reading.value {
                 (value, until) = (number, last.addingSaturated(1))
             }
-            let exceeded = agent.thresholdStates.follow(key, watch.values[place], value, at: arrival, of: thresholds) { _ in until }
-            for threshold in exceeded {
+            let triggered = agent.thresholdStates.follow(key, value, at: arrival, of: thresholds) { _ in until }
+            for threshold in exceeded(place, by: value, but: triggered, at: source, of: agent, arrival) {
                 trigger(key, threshold, of: agent, arrival, until: until, at: source) {
                     event($0, value ?? 0, at: source, of: agent, arrival)
                 }
@@ -60,10 +60,9 @@ extension Shard {
                     ? state.belowFrom(reading, level: level, at: arrival)
                     : state.allBelowFrom(top: reading, source: source, level: level, at: arrival)
             }
-            let exceeded = agent.thresholdStates.follow(
-                key, watch.values[place], reading?.value, at: arrival, of: thresholds, belowFrom: belowFrom)
+            let triggered = agent.thresholdStates.follow(key, reading?.value, at: arrival, of: thresholds, belowFrom: belowFrom)
             guard let reading else { return }
-            for threshold in exceeded {
+            for threshold in exceeded(place, by: reading.value, but: triggered, at: source, of: agent, arrival) {
                 let flowKey = { byFlow ? state.key(reading) : nil }
                 trigger(key, threshold, of: agent, arrival, until: belowFrom(thresholds[threshold].level), at: source, flowKey: flowKey) {
                     event(
@@ -79,6 +78,21 @@ extension Shard {
         let first = outbox.events.count
         for place in values { body(place) }
         if values.count > 1, outbox.events.count > first + 1 { outbox.sortEvents(from: first) }
+    }
+
+    /// Indices of the thresholds whose level a value exceeds, ascending, without those that are triggered or cannot apply.
+    /// - Parameter watched: index in `ThresholdWatch.values`.
+    private func exceeded(
+        _ watched: Int, by value: Double?, but triggered: [ThresholdStates.State], at source: Int, of agent: Agent, _ arrival: Int64
+    ) -> [Int] {
+        guard let value, value > watch.values[watched].lowestLevel else { return [] }
+        let candidates = watch.values[watched].candidates(AgentView(agent, at: Instant(nanoseconds: arrival), of: self), source: source)
+        var exceeded: [Int] = [], next = 0
+        for place in candidates where value > thresholds[place].level {
+            while next < triggered.count, triggered[next].threshold < place { next += 1 }
+            if next == triggered.count || triggered[next].threshold != place { exceeded.append(place) }
+        }
+        return exceeded
     }
 
     /// Called when a value has begun to exceed a threshold's level: creates an event if the filter matches.

@@ -69,19 +69,18 @@ struct ThresholdStates {
     /// - Parameters:
     ///   - value: nil if the value has disappeared.
     ///   - belowFrom: returns when the value will have fallen to a level below it, or disappeared, if no sample arrives.
-    /// - Returns: indices of the exceeded thresholds that are not triggered yet, ascending.
+    /// - Returns: the states that are still triggered.
     mutating func follow(
-        _ key: Key, _ watched: WatchedValue, _ value: Double?, at arrival: Int64, of thresholds: [ActiveThreshold],
-        belowFrom: (_ level: Double) -> Int64
-    ) -> [Int] {
-        guard count > 0, let index = values.index(forKey: key) else { return watched.exceeded(by: value, but: []) }
+        _ key: Key, _ value: Double?, at arrival: Int64, of thresholds: [ActiveThreshold], belowFrom: (_ level: Double) -> Int64
+    ) -> [State] {
+        guard count > 0, let index = values.index(forKey: key) else { return [] }
         let before = values.values[index].states.count
         firstArming = min(
             firstArming, values.values[index].states.follow(value, at: arrival, of: thresholds, belowFrom: belowFrom))
         let states = values.values[index].states
         count -= before - states.count
         if states.isEmpty { values.remove(at: index) }
-        return watched.exceeded(by: value, but: states)
+        return states
     }
 
     /// Marks a threshold as triggered. False when there is no room for another state: then there is no event either.
@@ -164,19 +163,6 @@ extension [ThresholdStates.State] {
         }
         removeSubrange(left...)
         return firstArming
-    }
-}
-
-extension WatchedValue {
-    /// Indices of the thresholds whose level a value exceeds, without those that are triggered.
-    fileprivate func exceeded(by value: Double?, but triggered: [ThresholdStates.State]) -> [Int] {
-        guard let value, value > lowestLevel else { return [] }
-        var exceeded: [Int] = [], next = 0
-        for (place, level) in zip(thresholds, levels) where value > level {
-            while next < triggered.count, triggered[next].threshold < place { next += 1 }
-            if next == triggered.count || triggered[next].threshold != place { exceeded.append(place) }
-        }
-        return exceeded
     }
 }
 

@@ -10,11 +10,12 @@ struct WatchedValue {
     /// The metric's canonical name.
     let counter: MetricName
     let byFlow: Bool
-    /// Indices of the thresholds, ascending, and their levels.
+    /// Indices of the thresholds, ascending.
     private(set) var thresholds: [Int] = []
-    private(set) var levels: [Double] = []
-    /// The lowest of `levels`.
+    /// The lowest of their levels.
     private(set) var lowestLevel = Double.infinity
+    /// nil if few of them have a filter.
+    fileprivate var filters: FilterIndex?
 
     fileprivate init(_ threshold: ActiveThreshold) {
         metric = threshold.metric
@@ -24,8 +25,12 @@ struct WatchedValue {
 
     fileprivate mutating func append(_ threshold: ActiveThreshold, at place: Int) {
         thresholds.append(place)
-        levels.append(threshold.level)
         lowestLevel = min(lowestLevel, threshold.level)
+    }
+
+    /// Indices of the thresholds that can apply to a data source, ascending.
+    func candidates(_ view: @autoclosure () -> AgentView, source: Int) -> [Int] {
+        filters?.candidates(view(), source: source) ?? thresholds
     }
 }
 
@@ -80,6 +85,7 @@ struct ThresholdWatch {
             values[value].append(threshold, at: place)
             valueOfThreshold.append(value)
         }
+        for index in values.indices { values[index].filters = FilterIndex(values[index].thresholds, of: thresholds) }
         levels = ofStructure.map { indices in
             indices.map { values[$0] }.flatMap { value in
                 zip(value.counter.columns, value.counter.numbers).map { ColumnLevel(table: $0.table, number: $1, level: value.lowestLevel) }

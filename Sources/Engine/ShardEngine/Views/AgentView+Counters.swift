@@ -45,21 +45,29 @@ extension AgentView {
 extension RowFilter {
     package func selects(_ view: AgentView, source: Int) -> Bool {
         conditions.allSatisfy { condition in
-            var value = view.reading(of: condition.metric, source: source)?.value
-            if value == nil, condition.metric.name == RowFilter.agent { value = .text(view.agent.address.description) }
-            if let label = condition.label {
-                guard let table = view.shard.memory.labels else { return false }
-                value = table.label(label, of: view.agent.address, port: view.ifIndex(ofSource: source)).map {
-                    .text($0)
-                }
-                if value == nil { return condition.patterns.contains(where: \.text.isEmpty) }
+            let (value, ownName) = condition.values(view, source: source)
+            guard let value else {
+                let isMissingLabel: Bool = condition.label != nil && view.shard.memory.labels != nil
+                return isMissingLabel && condition.patterns.contains(where: \.text.isEmpty)
             }
-            guard let value else { return false }
-            // Renaming a port must not take it out of a threshold or a sum.
-            if view.isReplacedByAssignedNames(condition.metric), let ownName = view.interfaceName(ofSource: source) {
-                if condition.matches(.text(ownName)) { return true }
-            }
+            if let ownName, condition.matches(ownName) { return true }
             return condition.matches(value)
         }
+    }
+}
+
+extension RowFilter.Condition {
+    /// What its patterns are compared with: the value, and the port's own name if that value is an assigned one.
+    func values(_ view: AgentView, source: Int) -> (value: MetricValue?, ownName: MetricValue?) {
+        if let label {
+            let port = view.ifIndex(ofSource: source)
+            return (view.shard.memory.labels?.label(label, of: view.agent.address, port: port).map { .text($0) }, nil)
+        }
+        guard let value = view.reading(of: metric, source: source)?.value else {
+            return (metric.name == RowFilter.agent ? .text(view.agent.address.description) : nil, nil)
+        }
+        // Renaming a port must not take it out of a threshold or a sum.
+        guard view.isReplacedByAssignedNames(metric) else { return (value, nil) }
+        return (value, view.interfaceName(ofSource: source).map { .text($0) })
     }
 }
