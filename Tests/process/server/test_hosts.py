@@ -83,3 +83,43 @@ def test_parent_cgroup(directory, membership, limit):
             check("it is three quarters of the parent's", f"limitBytes={3 << 20} " in log.read_text(), log.read_text)
         finally:
             process.kill()
+
+
+def executor_count(pid):
+    names = set()
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):  # A thread may have ended.
+            names.add((task / "comm").read_text())
+    return sum(name.startswith("weir-shard-") for name in names)
+
+
+def check_executors(setup, expected):
+    require_namespaces()
+    with subprocess.Popen(command(setup, "--data-dir", "/dev/null"), stdout=subprocess.PIPE, text=True) as process:
+        try:
+            check("it starts", process.stdout.readline().startswith("ready "))
+            wait_equal("the executors", lambda: executor_count(process.pid), expected)
+        finally:
+            process.kill()
+
+
+@pytest.mark.parametrize(
+    ("membership", "files", "cores"),
+    [
+        ("0::/a/b", {"a/cpu.max": "50000 100000", "a/b/cpu.max": "max 100000"}, 1),
+        ("0::/a", {"a/cpu.max": "150000 100000"}, 2),
+        ("4:cpu,cpuacct:/a/b", {"cpu/a/cpu.cfs_quota_us": "100000", "cpu/a/cpu.cfs_period_us": "100000"}, 1),
+        ("4:cpu,cpuacct:/", {"cpu/cpu.cfs_quota_us": "-1", "cpu/cpu.cfs_period_us": "100000"}, os.cpu_count()),
+    ],
+)
+def test_cpu_quota(directory, membership, files, cores):
+    (directory / "cgroup").write_text(membership + "\n")
+    for name, text in files.items():
+        (directory / "groups" / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / "groups" / name).write_text(text + "\n")
+    setup = f"mount --bind {directory}/groups /sys/fs/cgroup; mount --bind {directory}/cgroup /proc/$$/cgroup"
+    check_executors(setup, min(cores, len(os.sched_getaffinity(0))))
+
+
+def test_cpu_affinity():
+    check_executors(f"taskset -pc {min(os.sched_getaffinity(0))} $$ > /dev/null", 1)

@@ -120,11 +120,6 @@ private final class WorkerDefinitions: Sendable {
     }
 }
 
-/// Number of threads that own shards.
-func executorCount(_ settings: Settings) -> Int {
-    settings.executors > 0 ? settings.executors : max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
-}
-
 func addressFiles(_ settings: Settings) -> AddressFiles {
     let paths = AddressFiles.Paths(countries: settings.geoCountry, systems: settings.geoAsn, vendors: settings.ouiNames)
     return AddressFiles(paths, environment: Weir.environment())
