@@ -11,7 +11,8 @@ extension Route.Parameter {
     static let endpoint = Route.Parameter(
         "endpoint",
         "`source`, `destination` or `either`: the label selector chooses the traffic from or to its hosts, ports, "
-            + "prefixes, VLANs and VNIs, instead of the ports that sample it. It is ignored if only transit ports match.",
+            + "prefixes, VLANs and VNIs, instead of the ports that sample it. It is ignored if only transit ports match. "
+            + "The default is `either` for the labels of prefixes, VLANs and VNIs, except with `dropped`.",
         example: "either")
 }
 
@@ -20,13 +21,16 @@ extension LabelResolver {
     func endpointFilter(of request: RouteRequest, during interval: Range<Int64>) async throws
         -> (selection: EndpointFilter, endpoint: EndpointFilter.Endpoint)?
     {
-        guard let text = request.text(Route.Parameter.endpoint.name) else { return nil }
-        guard let endpoint = EndpointFilter.Endpoint(rawValue: text) else {
+        let requested: EndpointFilter.Endpoint? = try request.text(Route.Parameter.endpoint.name).map { text in
+            if let endpoint = EndpointFilter.Endpoint(rawValue: text) { return endpoint }
             throw HTTPProblem.invalidParameter("endpoint", "endpoint=\(text): expected source, destination or either")
         }
         let selector = try request.labelSelector()
         guard !selector.isEmpty else { return nil }
         let current = try await self.table(for: request)
+        let impliesEndpoint: Bool =
+            try requested == nil && !request.isSet("dropped") && EndpointFilter.selectsAddresses(selector, in: current)
+        guard let endpoint = impliesEndpoint ? .either : requested else { return nil }
         let table = await monitor.table(withSharedAddressesDuring: interval) ?? current
         let translation = EndpointFilter(selector, in: table)
         guard !translation.selectsOnlyTransit else {

@@ -146,11 +146,14 @@ package struct HistoryFlowRoutes: Sendable {
             var ofSamples: HistoryFlowsQuery = query
             ofSamples.preferredSource = .samples
             let finer: TrafficResult = try await run(ofSamples)
-            if finer.result.seconds >= Self.sampledShareMin * found.result.seconds { found = finer }
+            if finer.result.seconds >= Self.sampledShareMin * found.result.seconds {
+                (query, found) = (ofSamples, finer)
+            }
         }
+        if let wider = statistic?.widening(query, giving: found.result) { found = try await run(wider) }
         query.mode = found.mode
         request.warn(about: found.caveats)
-        request.warn(about: statistic?.apply(to: &found.result) ?? [])
+        request.warn(about: statistic?.apply(to: &found.result, count: query.count) ?? [])
         if !found.result.flows.allSatisfy(\.isTotalKnown) { request.warn(about: [.unsupportedStatistic]) }
         if statistic != nil, try request.wantsRows { found.result.replaceStepsByTotals() }
         if statistic != nil { found.whole?.other = nil }

@@ -11,6 +11,7 @@ internal import Labels
 internal import MetricCatalogue
 internal import Monitors
 internal import QueryDistribution
+internal import QueryScope
 internal import ResponseCodes
 internal import Timestamps
 package import TrafficQueries
@@ -81,19 +82,16 @@ package struct HistoryMetricRoutes: Sendable {
         return [json] + files
     }
 
-    private func selectingByLabels(
-        _ unlabeled: HistoryMetricsQuery, _ request: RouteRequest
-    ) async throws -> HistoryMetricsQuery {
-        var query = unlabeled
+    /// The ports that the labels select for a sum: a LAG whose members have other labels too is not among them.
+    private func summands(among named: AgentSelector, during interval: Range<Int64>, _ request: RouteRequest)
+        async throws -> AgentSelector
+    {
         var isDated = false
-        query.agents = try await resolver.restrict(query.agents, toLabelsOf: request, during: query.interval) {
-            ports, network in
+        let agents = try await resolver.restrict(named, toLabelsOf: request, during: interval) { ports, network in
             isDated = true
-            return unlabeled.isSumOfAllPorts
-                ? network.lags(of: ports.ports.keys).removingLAGsOfMembers(from: ports) : ports
+            return network.lags(of: ports.ports.keys).removingSharedLAGs(from: ports)
         }
-        return isDated
-            ? query : traffic.reader(for: request).countingLAGsOnce(query, selectedBy: try request.labelSelector())
+        return isDated ? agents : traffic.reader(for: request).withoutLAGs(agents, try request.labelSelector())
     }
 
     private func metrics(
@@ -119,29 +117,37 @@ package struct HistoryMetricRoutes: Sendable {
                 request: request, traffic: traffic, resolver: resolver, known: parameters
             ).filter(
                 of: query.agents)
-            query = try await selectingByLabels(query, request)
-            var result = try await traffic.reader(for: request).history.metrics(query)
-            await traffic.reader(for: request).correctCachedCounters(in: &result, of: query)
+            let named: AgentSelector = query.agents
+            query.agents = try await resolver.restrict(named, toLabelsOf: request, during: interval)
+            let hasSums: Bool = terms.contains(where: \.isSumOfAllPorts)
+            let summands = hasSums ? try await summands(among: named, during: interval, request) : query.agents
+            let reader: TrafficReader = traffic.reader(for: request)
+            let found = try await reader.metrics(query, summing: summands)
+            for warning in found.warnings { request.warnings.add(warning) }
+            var result: HistoryMetrics = found.result
+            await reader.correctCachedCounters(in: &result, of: query)
             if let step = request.text("step"), result.resolution > query.step {
-                let remedy = query.isExact ? "" : "exact=true reads the finest data that is retained, and "
                 request.warnings.add(
                     .stepTooFine,
                     """
                     step=\(step) is finer than the data: some points are means of \
-                    \(result.resolution / 60_000_000_000) minutes; \(remedy)/history/usage has five-minute rates
+                    \(result.resolution / 60_000_000_000) minutes, because finer counters have expired\
+                    \(query.isExact ? "" : " or would take too long to read")
                     """,
                     ["resolutionMs": Int(result.resolution / 1_000_000)])
             }
-            request.warn(about: await traffic.reader(for: request).caveats(of: query, giving: result))
+            request.warn(about: reader.caveats(of: query, giving: result))
             let portCounts: [Int] = Dictionary(grouping: result.series, by: \.term).values.map(\.count)
             if try request.count == nil, portCounts.contains(query.count) {
                 request.warn(aboutDefaultCount: query.count, of: "ports per metric")
             }
             // The series in Prometheus cannot be filtered in the same way.
             guard query.filter.coversAllTraffic else { return (query, result) }
-            await prometheusHistory?.complete(
-                &result, query, traffic.reader(for: request).history
-            ) { request.warnings.add(.prometheusIncomplete, $0) }
+            await prometheusHistory?.complete(&result, query, reader.history) {
+                request.warnings.add(.prometheusIncomplete, $0)
+            }
+            // Its series do not show which ports were the members of a LAG.
+            if result.externalUntil != nil { request.warn(about: await reader.lagOverlap(in: query)) }
             return (query, result)
         }
     }

@@ -23,7 +23,7 @@ struct PortParameters {
 
     static let all = [
         Route.Parameter(
-            "iftype", "Only ports of this type, so that a sum has a LAG or its members; may be repeated.",
+            "iftype", "Only ports of this type; may be repeated.",
             example: "ethernetCsmacd", isRepeatable: true, allowsEmpty: false),
         Route.Parameter(
             "ifname", "Only ports with this name; `*` matches any text.", example: "swp*", isRepeatable: true,

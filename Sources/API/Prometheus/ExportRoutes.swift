@@ -108,11 +108,11 @@ package struct ExportRoutes: Sendable {
             takesFilters: true, answer: .text(example: #"sflow_max_load_one{group="rack7"} 3.9"#),
             problems: [400: "invalid agents, metrics or filters"]
         ) { request in
-            let query = try await metrics.query(of: request)
+            let answers = try await metrics.results(of: request).results
             let labels = PrometheusText.labels([("group", request.parameter("group"))])
             var names: Set<String> = []
             var text = ""
-            for answer in try await traffic.queries(for: request).metrics(query, at: traffic.now) {
+            for answer in answers {
                 let name = PrometheusText.name(configuration.prefix + answer.term.text)
                 guard case .number(let number)? = answer.value, names.insert(name).inserted else { continue }
                 if configuration.showsTypes {

@@ -72,9 +72,7 @@ struct MetricRoutes: Sendable {
             pathParameters: [.agents, .metrics], takesFilters: true,
             answer: .json(schema: APISchemas.metricArray), problems: [400: "invalid agents, metrics or filters"]
         ) { request in
-            let query = try await metrics.query(of: request)
-            let instant = traffic.now
-            let answers = try await traffic.queries(for: request).metrics(query, at: instant)
+            let (answers, instant) = try await metrics.results(of: request)
             return .json(indent: indent) { json in
                 json.array { json in
                     for answer in answers { json.element { $0.metric(answer, at: instant) } }

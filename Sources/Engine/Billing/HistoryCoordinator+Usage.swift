@@ -19,16 +19,7 @@ extension HistoryCoordinator {
         }
         let entire = try Steps(query.interval, step: nil)
         let steps = try query.step.map { try Steps(query.interval, step: $0) }
-        // A gap is stored by the source that has its end.
-        let end = min(query.interval.upperBound + CounterGap.lengthMax, historyTimeMax)
-        // Rates are rounded by the hour, so the sources of an entire hour must be known.
-        let start: Int64 = PortHour.interval(at: query.interval.lowerBound).lowerBound
-        // An interruption just before that hour costs its first poll.
-        let surveyed: Range<Int64> = max(0, start - PortHour.slotLength)..<end
-        var survey = SurveyRequest(agents: query.agents, interval: surveyed, reading: .usage, needsNames: true)
-        // The last polls arrive in the next hour.
-        let nextHour: Range<Int64> = PortHour.interval(at: query.interval.upperBound - 1 + PortHour.length)
-        survey.billedHours = Intervals(from: start, to: min(nextHour.upperBound, end))
+        let survey: SurveyRequest = usageSurvey(of: query.agents, in: query.interval)
         return try await admitted {
             var plan = try await plan(survey, isExact: true)
             while true {
@@ -38,6 +29,20 @@ extension HistoryCoordinator {
                 plan = readable
             }
         }
+    }
+
+    func usageSurvey(of agents: AgentSelector, in interval: Range<Int64>) -> SurveyRequest {
+        // A gap is stored by the source that has its end.
+        let end = min(interval.upperBound + CounterGap.lengthMax, historyTimeMax)
+        // Rates are rounded by the hour, so the sources of an entire hour must be known.
+        let start: Int64 = PortHour.interval(at: interval.lowerBound).lowerBound
+        // An interruption just before that hour costs its first poll.
+        let surveyed: Range<Int64> = max(0, start - PortHour.slotLength)..<end
+        var survey = SurveyRequest(agents: agents, interval: surveyed, reading: .usage, needsNames: true)
+        // The last polls arrive in the next hour.
+        let nextHour: Range<Int64> = PortHour.interval(at: interval.upperBound - 1 + PortHour.length)
+        survey.billedHours = Intervals(from: start, to: min(nextHour.upperBound, end))
+        return survey
     }
 }
 

@@ -23,9 +23,11 @@ struct LAGChoice {
     /// So many hours of bundles take about 30 MB.
     private static let comparisonsMax = 100_000
 
-    /// - Parameter read: visits the pieces of some agents.
+    /// - Parameters:
+    ///   - comparesBriefSlots: for sums of polls, which include slots that are too brief for a bill.
+    ///   - read: visits the pieces of some agents.
     init(
-        _ lags: DatedLAGs, in interval: Range<Int64>,
+        _ lags: DatedLAGs, in interval: Range<Int64>, comparesBriefSlots: Bool,
         read: ([IPAddress], (UsagePiece) -> Void) -> Void
     ) {
         self.lags = lags
@@ -36,7 +38,7 @@ struct LAGChoice {
                 let hour = PortHour.interval(at: piece.times.lowerBound).lowerBound
                 for case (let times, let role?) in roles(of: piece) ?? [] {
                     hours[bundle(of: piece, role), default: [:]][hour, default: HourComparison()]
-                        .add(piece.limited(to: times), isMember: role.isMember)
+                        .add(piece.limited(to: times), isMember: role.isMember, comparesBriefSlots: comparesBriefSlots)
                 }
             }
             for (bundle, comparisons) in hours {
@@ -105,11 +107,11 @@ private struct HourComparison {
         var hasRate = InlineArray<12, Bool>(repeating: false), hasData = InlineArray<12, Bool>(repeating: false)
         var hasTraffic = false
 
-        mutating func add(_ slot: SlotRates) {
+        mutating func add(_ slot: SlotRates, comparesBriefSlots: Bool) {
             let index = Int(slot.start % PortHour.length / PortHour.slotLength)
             hasData[index] = true
             if max(slot.input, slot.output) > HourComparison.idleRate { hasTraffic = true }
-            guard slot.isMostOfSlot else { return }
+            guard slot.isMostOfSlot || comparesBriefSlots else { return }
             hasRate[index] = true
             rates[index] += SIMD2(slot.input, slot.output)
         }
@@ -126,8 +128,14 @@ private struct HourComparison {
     /// LACP and LLDP count only at members. Unit: bytes per second.
     private static let idleRate: Float = 1_000
 
-    mutating func add(_ piece: UsagePiece, isMember: Bool) {
-        piece.forEachSlot { if isMember { members.add($0) } else { lag.add($0) } }
+    mutating func add(_ piece: UsagePiece, isMember: Bool, comparesBriefSlots: Bool) {
+        piece.forEachSlot { slot in
+            if isMember {
+                members.add(slot, comparesBriefSlots: comparesBriefSlots)
+            } else {
+                lag.add(slot, comparesBriefSlots: comparesBriefSlots)
+            }
+        }
     }
 
     /// A single slot proves nothing: the LAG may have changed in it.

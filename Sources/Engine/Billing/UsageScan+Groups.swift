@@ -17,11 +17,13 @@ extension UsageScan {
     private typealias Membership = (group: Int, ports: PortSet, changes: PortTimelines<Bool>?)
 
     /// Calls `body` with each piece, and the step in which it lies.
-    /// - Parameter groups: nil for one of all selected ports.
+    /// - Parameters:
+    ///   - groups: nil for one of all selected ports.
+    ///   - comparesBriefSlots: see ``LAGChoice``.
     /// - Returns: the times that could not be read.
     func run(
         _ source: UsageSource, groups: [DatedSelection]? = nil, in partition: AgentPartition = .all,
-        until isDone: () -> Bool = { false },
+        comparesBriefSlots: Bool = false, until isDone: () -> Bool = { false },
         _ body: (UsagePiece, _ step: Int) -> Void
     ) -> Intervals {
         let memberships = groups.map(Self.memberships)
@@ -35,7 +37,9 @@ extension UsageScan {
         if groups == nil, lags.isEmpty, steps.count == 1 {
             return readPieces(source, in: partition, among: nil, until: isDone) { body($0, 0) }
         }
-        let choice = LAGChoice(lags, in: interval(of: source)) { _ = read($0, $1) }
+        let choice = LAGChoice(lags, in: interval(of: source), comparesBriefSlots: comparesBriefSlots) {
+            _ = read($0, $1)
+        }
         return read(memberships.map { Array($0.keys) }) { piece in
             choice.mark(piece) { marked in
                 steps.forEach(overlapping: marked.times) { step, _ in body(marked.limited(to: steps[step]), step) }

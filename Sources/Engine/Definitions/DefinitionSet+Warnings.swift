@@ -18,8 +18,8 @@ extension ThresholdDefinition {
             return [DefinitionWarning(error, isRefusal: true)]
         }
         let isOfFabricWideFlow = scope.set.flows[metric]?.isFabricWide == true
-        if isOfFabricWideFlow, aggregation == nil, filter.contains(where: \.isOfLabel) {
-            let message = "with a filter, each data source is tested; add aggMode to test the total of the labels"
+        if isOfFabricWideFlow, !scope.set.isAggregate(self), filter.contains(where: \.isOfLabel) {
+            let message = "it has other terms than labels, so each data source is tested instead of the total"
             return [DefinitionWarning(DefinitionError(.badValue, at: "filter", message), isRefusal: false)]
                 + scope.set.absentDestinations(notify)
         }

@@ -1,6 +1,7 @@
 // Thresholds with `aggMode`, which apply to one value for all data sources instead of to each of them.
 
 package import Bytes
+package import FlowLanguage
 
 extension ThresholdDefinition {
     /// The modes of `/activeflows`, and the statistics of `/metric`.
@@ -19,6 +20,13 @@ extension ThresholdDefinition {
     /// The terms of its filter that select neither by label nor by address.
     package var metricTerms: [FilterTerm] { filter.filter { $0.agents == nil && !$0.isOfLabel } }
 
+    /// Whether it tests an aggregate of the ports that it selects. A fabric-wide flow has one value for the edge ports
+    /// with some labels, so it needs no `aggMode` for that.
+    package func isAggregate(on flow: FlowDefinition?) -> Bool {
+        if aggregation != nil { return true }
+        return flow?.isFabricWide == true && !filter.isEmpty && filter.allSatisfy(\.isOfLabel)
+    }
+
     /// Why its aggregate cannot be computed; nil if it can, or if it has none.
     package func aggregationError(isFlow: Bool) -> DefinitionError? {
         guard let aggregation else { return nil }
@@ -32,6 +40,12 @@ extension ThresholdDefinition {
         return DefinitionError(
             .badValue, at: memberPlace("filter", term.name),
             "with aggMode, flows are selected only by labels and by `agent` with addresses; use the flow's filter")
+    }
+}
+
+extension DefinitionSet {
+    package func isAggregate(_ threshold: ThresholdDefinition) -> Bool {
+        threshold.isAggregate(on: flows[threshold.metric])
     }
 }
 

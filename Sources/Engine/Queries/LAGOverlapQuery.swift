@@ -13,19 +13,14 @@ package struct LAGOverlapQuery: GatheredQuery {
     private let filter: RowFilter
     /// By ifIndex; nil for all.
     private let ports: [IPAddress: Set<UInt32>]?
-    /// Whether the selection leaves out each LAG with known members.
-    private let omitsLAGs: Bool
 
     private static let type = MetricName("iftype")
     private static let datapath = MetricName("of_dpid")
 
-    package init(
-        agents: AgentSelector, filter: RowFilter, ports: [IPAddress: Set<UInt32>]? = nil, omitsLAGs: Bool = false
-    ) {
+    package init(agents: AgentSelector, filter: RowFilter, ports: [IPAddress: Set<UInt32>]? = nil) {
         self.agents = agents
         self.filter = filter
         self.ports = ports
-        self.omitsLAGs = omitsLAGs
     }
 
     package static let number: UInt8 = 90
@@ -61,7 +56,6 @@ package struct LAGOverlapQuery: GatheredQuery {
         }
         // Without LAG counters, any other port may be a member.
         guard reportsMembers else { return !lags.isEmpty && lags != selected }
-        if omitsLAGs { return !aggregates.intersection(selected).isSubset(of: lags) }
         // Open vSwitch reports the LACP key, which may equal the ifIndex of an unrelated port.
         return !aggregates.isDisjoint(with: selected) || !openVSwitchKeys.isDisjoint(with: lags)
     }
@@ -70,13 +64,11 @@ package struct LAGOverlapQuery: GatheredQuery {
         writer.write(agents)
         writer.write(filter)
         writer.write(ports?.mapValues { $0.ordered() })
-        writer.write(omitsLAGs)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         agents = try reader.value()
         filter = try reader.value()
         ports = try reader.value([IPAddress: [UInt32]]?.self)?.mapValues { Set($0) }
-        omitsLAGs = try reader.value()
     }
 }

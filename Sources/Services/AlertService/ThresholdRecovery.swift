@@ -61,7 +61,7 @@ struct ThresholdRecovery: Sendable {
 
     /// Of the switches that a threshold with `aggMode` combines.
     private var lastArrivalsOfAggregate: [Int64] {
-        guard threshold.aggregation != nil else { return [] }
+        guard observation.set.isAggregate(threshold) else { return [] }
         let listed = threshold.filter.compactMap(\.agents).first
         let scope = observation.labels.map { LabelScope(Definition(threshold).labelSelector, in: $0.table) }
         return report.liveness.inventory.switches.keys

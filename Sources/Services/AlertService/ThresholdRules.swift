@@ -51,7 +51,7 @@ struct ThresholdRules: Sendable {
             var rule = AlertRule(
                 .threshold, name: name, destinations: Dictionary(known.map { ($0, .info) }, uniquingKeysWith: { $1 }))
             (rule.duration, rule.isComplete) = (Int64(threshold.duration * 1e9), isComplete)
-            let isUnknown = threshold.aggregation != nil && !measured.contains(name)
+            let isUnknown = set.isAggregate(threshold) && !measured.contains(name)
             if isUnknown { rule.isComplete = false }
             let active = delayed.contains(name) ? Set((above[name] ?? []).map { id($0.place, $0.flowKey) }) : nil
             var current: Set<String> = []

@@ -184,7 +184,7 @@ package actor CoordinatorNode {
 
     var definitionsVersion: UInt64 { get async { await definitions.current.version } }
 
-    var hasAggregateThresholds: Bool { definitions.active.thresholds.values.contains { $0.aggregation != nil } }
+    var hasAggregateThresholds: Bool { definitions.active.thresholds.values.contains(where: definitions.active.isAggregate) }
 
     /// Waits for a moment until this version of the definitions has arrived, so that clients see their own changes.
     func catchUp(with version: UInt64) async {

@@ -100,7 +100,8 @@ package struct LeaderForwarding: Sendable {
 
     /// A request that reads dated facts or names has one of these in its URL.
     private static let factWords = [
-        "/usage/", "label", "host", "link", "node", "ifname", "edge", "core", "topology", "layout=rows",
+        "/usage/", "label", "host", "link", "node", "ifname", "edge", "core", "topology", "layout=rows", "sum:",
+        "sum%3a",
     ]
 
     /// Whether a coordinator can serve the route without knowing anything about the cluster.

@@ -71,7 +71,6 @@ package enum WarningCode: String, ResponseCode {
     case downsampled
     case downsampledCounts = "downsampled_counts"
     case selectedByVolume = "selected_by_volume"
-    case flowsWithoutRates = "flows_without_rates"
     case truncated
     case intervalShortened = "interval_shortened"
 

@@ -31,7 +31,7 @@ def test_sum_of_a_lag_and_its_members(directory):
         for other in ["?ifname=swp1&ifname=swp2", "?ifname=swp3&ifname=swp4"]:
             equal(other, warning(server, path + other), "")
         listed = "/history{0}?ports={1}/1,{1}/".format(path, network.agents["leaf"])
-        wait_warning(server, listed + "3", "LAG")
+        equal("a listed LAG and its member count once", server.json(listed + "3"), server.json(listed + "1"))
         without_lag = "/history{0}?ports={1}/1,{1}/2,{1}/4".format(path, network.agents["leaf"])
         equal("the history's sum leaves the LAG out", server.json("/history" + path), server.json(without_lag))
         equal("and has no warning", warning(server, "/history" + path), "")

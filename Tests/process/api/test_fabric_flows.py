@@ -101,6 +101,19 @@ def test_server(directory):
         wait_equal("and fire again", lambda: events(server), sorted(2 * EVENTS))
 
 
+def test_threshold_with_labels(directory):
+    """The label selects two of the three edge ports."""
+    levels = {"low": 500, "sum": 1500, "high": 2500}
+    in_site = {"metric": "targets", "filter": {"label.site": ["a"]}}
+    definitions = DEFINITIONS | {
+        "labels": {"a": {"switches": [AGENTS[0]], "labels": {"site": "a"}}},
+        "thresholds": {name: in_site | {"value": value} for name, value in levels.items()},
+    }
+    with serving("--sflow-port", "0", "--define", write_definitions(directory, definitions)) as server:
+        send_udp(server.sflow, TRAFFIC)
+        wait_equal("one event for the total of the labels", lambda: events(server), EVENTS, 30)
+
+
 def test_cluster(directory):
     with clustered(workers=2, coordinators=2, options=["--define", write_definitions(directory)]) as cluster:
         ingest = cluster.add_ingest("ingest-1", "--sflow-port", "0")

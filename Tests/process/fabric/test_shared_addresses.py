@@ -31,6 +31,7 @@ def test_shared_addresses(directory):
         for endpoint, ports in {"source": "125", "destination": "1256", "either": "1256"}.items():
             found = flows(f"keys=inputifindex&label.tenant=blue&endpoint={endpoint}")
             equal(f"endpoint={endpoint}", "".join(sorted(found)), ports)
+        equal("a VLAN's label means both ends", flows("keys=inputifindex&label.tenant=blue"), found)
         for key in "hostaddress:[vlanhost:ipsource]", "source":
             equal(f"{key} has both hosts", flows(f"keys={key}&filter=ipsource={SOURCE}"), dict.fromkeys(hosts, 1))
         for match in hosts[0], f"src+{hosts[0]}", f"src+{SOURCE}+and+not+{hosts[1]}":

@@ -226,7 +226,8 @@ def test_ports_retain_their_past(directory):
             query = f"keys=ifname:inputifindex&value=frames&aggMode=sum&{interval}"
             flows = server.json(f"/history/flows/{stream.agent}/json?{query}")["flows"]
             equal("flows", {one["key"]: one["total"] / seconds for one in flows}, {"swp1": 1000, "swp2": 2000})
-            for condition, expected in [("n=1", 6000), ("iftype=ethernetCsmacd", 3000), ("ifname=*p1", 1000)]:
+            # The bond repeats the counters of the other two ports.
+            for condition, expected in [("n=1", 3000), ("n=1&iftype=ethernetCsmacd", 3000), ("ifname=*p1", 1000)]:
                 [total] = server.json(f"{path}/sum:ifinpkts/json?{between(start, 50, 150)}&{condition}")["series"]
                 equal(condition, total["mean"], expected)
 

@@ -61,3 +61,20 @@ def test_percentiles_need_samples(directory: pathlib.Path) -> None:
         for value, known_keys in {"p50:bytes": [STEADY, SPARSE], "p99:bytes": [STEADY], "p99.99:bytes": []}.items():
             known = {key: (flow["total"], flow["error"]) for key, flow in flows(value).items() if flow["total"]}
             equal(f"{value} of packets", known, dict.fromkeys(known_keys, (1000, 0)))
+
+
+def test_flows_rank_by_their_statistic(directory: pathlib.Path) -> None:
+    """The flow with the highest peak has the least volume."""
+    numbers = iter(range(1, 10**6))
+    datagrams = []
+    for second in range(102):
+        sources = [1] * 25 + [2] * 20 + [3] * (40 if 50 <= second < 60 else 0)
+        samples = [packet(next(numbers), source) for source in sources]
+        datagrams.append((second, "10.9.0.1", datagram("10.9.0.1", second + 1, *samples, uptime=1000 * second)))
+    with replayed(capture(directory / "a.pcap", datagrams)) as server:
+        path = f"/history/flows/ALL/json?keys=ipsource&aggMode=sum&from={START}&to={START + 100_000}&step=10s&n=1"
+        for value, source, samples in ("max:bps", "10.0.0.3", 40), ("p50:bps", "10.0.0.1", 25):
+            response = server.get(f"{path}&value={value}")
+            found = [(flow["key"], flow["total"]) for flow in response.json["flows"]]
+            equal(value, found, [(source, samples * SAMPLE_BITS)])
+            check("needs no warning", "selected_by_volume" not in str(response.headers))

@@ -86,7 +86,7 @@ package struct EndpointFilter {
 
     /// Whether the selector matches switches or ports, but none at which the filter finds an end of a packet.
     package var selectsOnlyTransit: Bool {
-        let ofPorts = selector.conditions.filter { !matchesPrefixOrSegment($0) }
+        let ofPorts = selector.conditions.filter { !Self.matchesPrefixOrSegment($0, in: table) }
         guard !ofPorts.isEmpty else { return false }
         let needsHostPort = ofPorts.contains { carriers[$0.name]?.hasSwitches == true }
         var hasMatch = false
@@ -104,7 +104,16 @@ package struct EndpointFilter {
         return hasMatch
     }
 
-    private func matchesPrefixOrSegment(_ condition: LabelSelector.Condition) -> Bool {
+    /// Whether a condition matches prefixes, VLANs or VNIs, but no switch. The ports that sample their traffic lack
+    /// that label, so the selector can only mean the ends of packets.
+    package static func selectsAddresses(_ selector: LabelSelector, in table: LabelTable) -> Bool {
+        selector.conditions.contains { condition in
+            guard !condition.values.matches(nil), matchesPrefixOrSegment(condition, in: table) else { return false }
+            return !table.devices.values.contains { condition.values.matches($0.labels[condition.name]) }
+        }
+    }
+
+    private static func matchesPrefixOrSegment(_ condition: LabelSelector.Condition, in table: LabelTable) -> Bool {
         func matches(_ labels: LabelSet) -> Bool { condition.values.matches(labels[condition.name]) }
         return table.segments.values.contains(where: matches) || table.prefixes.all.contains { matches($0.labels) }
     }

@@ -74,7 +74,8 @@ struct ThresholdWatch {
         var places: [ValueKey: Int] = [:]
         for (place, threshold) in thresholds.enumerated() {
             let flow = flows.places[threshold.metric]
-            let isFabricWide = threshold.filter.conditions.isEmpty && flow.map { flows.all[$0].isFabricWide } ?? false
+            let selectsOnlyByLabels = threshold.filter.conditions.allSatisfy { $0.label != nil }
+            let isFabricWide = selectsOnlyByLabels && flow.map { flows.all[$0].isFabricWide } ?? false
             let key = ValueKey(metric: threshold.metric, byFlow: threshold.byFlow, isFabricWide: isFabricWide), known = places[key]
             let value = known ?? values.count
             if known == nil {

@@ -27,7 +27,6 @@ extension Caveat {
         case .omittedFlows(let bound): coded(.omittedFlows, ["totalMax": bound])
         case .nothingFound(let bound): coded(.nothingFound, ["totalMax": bound])
         case .selectedByVolume: coded(.selectedByVolume)
-        case .flowsWithoutRates: coded(.flowsWithoutRates)
         case .unsupportedStatistic: coded(.missingPercentiles)
         case .onlyRepeats, .busiestLocation: coded(.onlyRepeats)
         case .downsampledCounts: coded(.downsampledCounts)

@@ -21,7 +21,6 @@ package enum Caveat: Sendable {
     case omittedFlows(below: Double)
     case nothingFound(below: Double?)
     case selectedByVolume
-    case flowsWithoutRates
     case unsupportedStatistic
     case onlyRepeats
     /// The default mode has replaced `dedup`, which would miss the packets.
@@ -78,17 +77,14 @@ package enum Caveat: Sendable {
             "values may be too low: no sample shows the packets that \(port) sends; "
                 + "sample that port on egress, or all ports of its switch"
         case .coarseSteps(let period):
-            "the step cannot be honored: some points are means of \(period) summaries, so peaks are too low; "
-                + "use a shorter interval, exact=true, basedOn=samples, "
-                + "or a step and a start that are multiples of \(period)"
+            "the step cannot be honored: some points are means of \(period) summaries, so peaks are too low"
         case .proratedSummary: "a part of a summary's period is estimated, at an end of the interval or a shard's move"
         case .omittedFlows(let bound): "summaries may omit flows with a total below \(Self.integer(bound))"
         case .nothingFound(let bound):
             "nothing was found, but the data is incomplete: the total "
                 + (bound.map { "is below \(Self.integer($0)) with 95 % confidence" } ?? "is unknown")
         case .selectedByVolume:
-            "flows were selected by their volume, so one with a larger value may be missing; increase n"
-        case .flowsWithoutRates: "flows without the rate of any step are left out; use a shorter step"
+            "there are too many flows to compute this value for all, so a smaller flow with a larger value may be missing"
         case .unsupportedStatistic: "some values are unknown: the samples are too sparse for this statistic"
         case .onlyRepeats: "samples match only after the port at which their packets count"
         case .busiestLocation:
@@ -106,13 +102,11 @@ package enum Caveat: Sendable {
         case .defaultTooHigh:
             "values for a default such as - may be too high: they include packets that get a value at a later port"
         case .roughRows:
-            "values may be too low or too high: sources are too rarely sampled to follow a value along their paths; "
-                + "for the traffic of some switches, use a label selector"
+            "values may be too low or too high: sources are too rarely sampled to follow a value along their paths"
         case .missingPorts(let cause): "aggregations may lack some ports: \(cause)"
         case .unreadData(let reason): "a part of the history was not read: \(reason)"
         case .sharedAddress(let address):
-            "hosts in several VLANs use the same address, such as \(address), so values may combine their traffic; "
-                + "add the key or filter vlansource"
+            "hosts in several VLANs use the same address, such as \(address), so values may combine their traffic"
         case .gaps(let count, let last):
             "the history has gaps in this interval: \(count > 1 ? "\(count), the last one " : "")\(last)"
         case .downsampled(let oneIn): "the result is based on downsampled datagrams, down to 1 in \(oneIn)"
@@ -123,8 +117,7 @@ package enum Caveat: Sendable {
         case .modeNeedsTopology(let mode): "aggMode \(mode.rawValue) needs a topology; see /topology/json"
         case .partialTopology:
             "the topology is partial, so a sum over its edge ports may count packets twice; see /fabric/roles/json"
-        case .lagOverlap:
-            "the sum may count packets twice, at a LAG and at its members; exclude the LAGs by iftype or ifname"
+        case .lagOverlap: "the sum has all selected data sources, so it may count packets at a LAG and at its members"
         case .forwardingLoop: "forwarded datagrams have looped, so some samples may count twice; run weir doctor"
         case .sharedHost:
             "some workloads share a host, whose traffic counts for the one that started last; see /workloads/owners/json"

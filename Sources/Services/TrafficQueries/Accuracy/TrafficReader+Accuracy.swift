@@ -8,6 +8,7 @@ internal import Definitions
 internal import FabricHealth
 package import FlowLanguage
 package import History
+package import Labels
 internal import MetricCatalogue
 internal import Monitors
 internal import NetworkTopology
@@ -33,7 +34,7 @@ enum AccuracyCheck: Hashable {
 }
 
 extension TrafficReader {
-    package func caveats(of query: MetricQuery) async -> [Caveat] {
+    package func caveats(of query: MetricQuery, selectedBy selector: LabelSelector) async -> [Caveat] {
         var found = await caveats(ofFlowsAmong: query.terms.map(\.reference.metric.name), at: query.agents)
         let sums = query.terms.filter { $0.statistic == .sum && $0.reference.source == nil }
         guard !sums.isEmpty else { return found }
@@ -41,8 +42,9 @@ extension TrafficReader {
         let hasPortCounters = sums.map(\.reference.metric.name).contains {
             $0.hasPrefix("if") && !queries.catalogue.columns(named: $0).isEmpty
         }
-        if hasPortCounters { found += await lagOverlap(LAGOverlapQuery(agents: query.agents, filter: query.filter)) }
-        return found
+        guard hasPortCounters else { return found }
+        let summands: AgentSelector = sumsCountingLAGsOnce(in: query, selector)?.agents ?? query.agents
+        return await found + lagOverlap(LAGOverlapQuery(agents: summands, filter: query.filter))
     }
 
     /// - Parameter definition: that of the query's flow, unless it is among those of users.
@@ -80,16 +82,18 @@ extension TrafficReader {
         return await found + caveats(of: query.definition, in: query.interval, sharedHosts: check)
     }
 
-    /// Uses the LAGs that exist now.
-    package func caveats(of query: HistoryMetricsQuery, giving result: HistoryMetrics) async -> [Caveat] {
+    package func caveats(of query: HistoryMetricsQuery, giving result: HistoryMetrics) -> [Caveat] {
         var found: [Caveat] = result.lacksShards(in: query.interval) ? [.missingShards] : []
         let aggregates = query.terms.contains { $0.aggregation != nil }
         if aggregates, let cause = result.agentGaps.text() { found.append(.missingPorts(cause: cause)) }
-        guard query.terms.contains(where: { $0.aggregation == .sum && $0.ifIndex == nil }) else { return found }
-        let overlap = LAGOverlapQuery(
-            agents: query.agents, filter: query.filter.attributes, ports: query.filter.list,
-            omitsLAGs: query.filter.omitsLAGs)
-        return await found + lagOverlap(overlap)
+        return found
+    }
+
+    /// For the sums of times whose LAGs are unknown. Uses the LAGs that exist now.
+    package func lagOverlap(in query: HistoryMetricsQuery) async -> [Caveat] {
+        guard query.terms.contains(where: \.isSumOfAllPorts) else { return [] }
+        let overlap = LAGOverlapQuery(agents: query.agents, filter: query.filter.attributes, ports: query.filter.list)
+        return await lagOverlap(overlap)
     }
 
     package func caveats(of query: UsageQuery) async -> [Caveat] {

@@ -49,29 +49,76 @@ package struct RateStatistic {
         function != .avg && result.sources.resolution > result.step ?? .max
     }
 
-    /// - Parameter result: of the rate.
-    package func apply(to result: inout HistoryFlows) -> [Caveat] {
-        var caveats: [Caveat] = []
-        if result.other?.total ?? 0 > 0 { caveats.append(.selectedByVolume) }
-        let sampleSizes: [Double] = StepRate.sampleSizes(in: result)
-        let isTooCoarse: Bool = isTooCoarse(result)
-        let flows = result.flows.compactMap { flow -> HistoryFlow? in
-            guard let estimate = estimate(from: StepRate.all(of: flow, sampleSizes: sampleSizes)) else { return nil }
-            var flow = flow
-            flow.total = estimate.value
-            flow.rate = nil
-            flow.range = nil
-            flow.isTotalKnown = !isTooCoarse && (function == .avg || estimate.margin <= Self.errorMax * estimate.value)
-            flow.error = flow.isTotalKnown && estimate.value > 0 ? roundedError(estimate.margin / estimate.value) : nil
-            flow.upperBound = flow.isTotalKnown || isTooCoarse ? nil : estimate.high.rounded(.up)
-            return flow
-        }
-        if flows.count < result.flows.count { caveats.append(.flowsWithoutRates) }
+    /// The history ranks flows by their volume, but a brief flow can have a large peak.
+    /// - Returns: the query for as many flows as the limits allow; nil if the result has all that can rank.
+    package func widening(_ query: HistoryFlowsQuery, giving result: HistoryFlows) -> HistoryFlowsQuery? {
+        guard let step = result.step, mayLackFlows(result, count: query.count) else { return nil }
+        let stepCount: Int = (query.interval.count - 1) / Int(step) + 1
+        var wider: HistoryFlowsQuery = query
+        wider.count = min(Self.pointsMax / stepCount, query.countMax)
+        return wider.count > query.count ? wider : nil
+    }
+
+    /// - Parameters:
+    ///   - result: of the rate.
+    ///   - count: the number of flows to list.
+    package func apply(to result: inout HistoryFlows, count: Int) -> [Caveat] {
+        let caveats: [Caveat] = mayLackFlows(result, count: count) ? [.selectedByVolume] : []
+        let flows: [HistoryFlow] = largest(count, in: result)
         // The others remain in the order of their volumes.
         result.flows = flows.filter(\.isTotalKnown).ordered { $0.total > $1.total } + flows.filter { !$0.isTotalKnown }
         result.other = nil
         result.range = nil
         return caveats
+    }
+
+    /// The flows with the largest estimates, in the order of their volumes.
+    private func largest(_ count: Int, in result: HistoryFlows) -> [HistoryFlow] {
+        let sampleSizes: [Double] = StepRate.sampleSizes(in: result)
+        let isTooCoarse: Bool = isTooCoarse(result)
+        let flows = result.flows.map { flow -> HistoryFlow in
+            let estimate: Estimate? = estimate(from: StepRate.all(of: flow, sampleSizes: sampleSizes))
+            var flow = flow
+            flow.total = estimate?.value ?? 0
+            flow.rate = nil
+            flow.range = nil
+            flow.error = nil
+            flow.upperBound = nil
+            flow.isTotalKnown = false
+            guard let estimate, !isTooCoarse else { return flow }
+            flow.isTotalKnown = function == .avg || estimate.margin <= Self.errorMax * estimate.value
+            flow.error = flow.isTotalKnown && estimate.value > 0 ? roundedError(estimate.margin / estimate.value) : nil
+            flow.upperBound = flow.isTotalKnown ? nil : estimate.high.rounded(.up)
+            return flow
+        }
+        let ranked: [Int] = flows.indices.ordered { (flows[$1].total, $0) < (flows[$0].total, $1) }
+        return ranked.prefix(count).ordered().map { flows[$0] }
+    }
+
+    /// Whether a flow that has less volume than those of the result can rank among the first `count`.
+    private func mayLackFlows(_ result: HistoryFlows, count: Int) -> Bool {
+        guard result.other?.total ?? 0 > 0, !isTooCoarse(result), let smallest = result.flows.last else { return false }
+        guard let lastListed = largest(count, in: result).map(\.total).min() else { return false }
+        let steps: [StepRate] = StepRate.all(of: smallest, sampleSizes: StepRate.sampleSizes(in: result))
+        return valueMax(withVolumeOf: steps) > lastListed
+    }
+
+    /// The value of a flow whose entire volume lies in the fewest and briefest steps that decide the function.
+    private func valueMax(withVolumeOf steps: [StepRate]) -> Double {
+        guard let longest = steps.map(\.seconds).max() else { return .infinity }
+        let usableCount: Int = steps.count { $0.seconds >= longest / 2 }
+        let decidingCount: Int
+        switch function {
+        // These rank as the volume does.
+        case .rate, .avg: return 0
+        case .count: return Double(steps.count)
+        case .min: decidingCount = usableCount
+        case .max, .last: decidingCount = 1
+        case .percentile(let percentile):
+            decidingCount = usableCount - max(1, Int(percentile.rank(among: UInt64(usableCount)))) + 1
+        }
+        let volume: Double = steps.reduce(0) { $0 + $1.rate * $1.seconds }
+        return volume / steps.map(\.seconds).sorted().prefix(decidingCount).reduce(0, +)
     }
 
     private func estimate(from steps: [StepRate]) -> Estimate? {

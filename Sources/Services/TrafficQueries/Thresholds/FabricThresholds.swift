@@ -33,6 +33,7 @@ package actor FabricThresholds {
         /// The latest re-arming, or else the first reading that could have re-armed it.
         var rearming: Rearming?
 
+        var isAggregate: Bool { threshold.isAggregate(on: flow) }
         var mayLackStates: Bool { !isMeasured && (threshold.byFlow || states.isEmpty) }
     }
 
@@ -124,7 +125,8 @@ package actor FabricThresholds {
 
     /// The thresholds with `aggMode` that may be exceeded where they are not triggered.
     package var unknown: [String] {
-        let aggregates = traffic.definitions().thresholds.filter { $0.value.aggregation != nil }.map(\.key)
+        let set = traffic.definitions()
+        let aggregates = set.thresholds.filter { set.isAggregate($0.value) }.map(\.key)
         return aggregates.filter { name in watches[name]?.mayLackStates ?? true }
     }
 
@@ -132,7 +134,7 @@ package actor FabricThresholds {
         follow(traffic.definitions(), at: clock.dataTime())
 
         var failure: JobError?
-        let aggregates = watches.filter { $0.value.threshold.aggregation != nil }
+        let aggregates = watches.filter(\.value.isAggregate)
         for (name, watch) in aggregates.ordered(by: { $0.key < $1.key }) {
             let instant = Instant(nanoseconds: clock.dataTime())
             let completeness = Completeness()
@@ -148,7 +150,7 @@ package actor FabricThresholds {
             let isComplete = completeness.hasAllState
             watches[name]?.isMeasured = isComplete && reading?.canRearm(watch.threshold) == true
             watches[name]?.confirmedValues = [:]
-            guard let reading, isComplete || watch.threshold.aggregation?.growsWithSources == true else { continue }
+            guard let reading, isComplete || (watch.threshold.aggregation ?? .edge).growsWithSources else { continue }
             update(name, reading, isComplete: isComplete, at: instant.nanoseconds)
         }
         await report()
@@ -160,7 +162,7 @@ package actor FabricThresholds {
         follow(set, at: instant.nanoseconds)
         idleVersion.withLock { [isIdle = watches.isEmpty] in $0 = isIdle ? set.version : nil }
         guard !watches.isEmpty else { return }
-        let ofFlows = watches.mapValues(\.threshold).filter { $0.value.aggregation == nil }
+        let ofFlows = watches.filter { !$0.value.isAggregate }.mapValues(\.threshold)
         for (flow, watching) in Dictionary(grouping: ofFlows, by: \.value.metric) {
             let query = ActiveFlowsQuery(
                 agents: .all, flow: flow,
@@ -202,7 +204,7 @@ package actor FabricThresholds {
         for (name, threshold) in set.thresholds {
             let flow = set.flows[threshold.metric]
             let isOfFabricWideFlow = threshold.filter.isEmpty && flow?.isFabricWide == true
-            guard isOfFabricWideFlow || threshold.aggregation != nil else { continue }
+            guard isOfFabricWideFlow || threshold.isAggregate(on: flow) else { continue }
             let known = before[name].flatMap { $0.threshold == threshold && $0.flow == flow ? $0 : nil }
             watches[name] = known ?? ThresholdState(threshold: threshold, flow: flow, lastChecked: definedAt)
         }

@@ -19,20 +19,23 @@ internal import Supervision
 extension TrafficReader {
     /// nil if no data source has the metric.
     func aggregates(of threshold: ThresholdDefinition, at instant: Instant) async throws -> ThresholdReading? {
-        guard let aggregation = threshold.aggregation else { return nil }
+        guard definitions().isAggregate(threshold) else { return nil }
+        let aggregation: ThresholdDefinition.Aggregation = threshold.aggregation ?? .edge
         let isFlow = definitions().flows[threshold.metric] != nil
         if let error = threshold.aggregationError(isFlow: isFlow) { throw error }
         guard let agents = scope(of: threshold) else { return nil }
         if isFlow, let mode = ActiveFlowsQuery.Mode(rawValue: aggregation.rawValue) {
             if await areSilent(agents) { return nil }
+            // Without `aggMode`, the value of a flow definition is that of its largest flow.
+            let testsEachFlow: Bool = threshold.byFlow || threshold.aggregation == nil
             let query = ActiveFlowsQuery(
                 agents: agents, flow: threshold.metric, maxFlows: ActiveFlowsQuery.maxFlowsMax,
-                minValue: threshold.byFlow ? threshold.value : 0, mode: mode)
+                minValue: testsEachFlow ? threshold.value : 0, mode: mode)
             guard let found = try await activeFlows(query, at: instant, separatesRows: threshold.byFlow) else {
                 return nil
             }
             let reading =
-                threshold.byFlow
+                testsEachFlow
                 ? ThresholdReading(found) : try await total(of: found, query, level: threshold.value, at: instant)
             return await followsOutage(flow: query.flow, at: instant) ? reading.asLowerBound : reading
         }
@@ -40,8 +43,8 @@ extension TrafficReader {
         let term = try MetricTerm("\(aggregation.rawValue):\(threshold.metric)", in: queries.catalogue)
         let requested = MetricQuery(
             agents: agents, terms: [term], filter: RowFilter(grouping: pairs, in: queries.catalogue))
-        let query = countingLAGsOnce(requested, selectedBy: Definition(threshold).labelSelector)
-        guard case .number(let number)? = try await queries.metrics(query, at: instant).first?.value else { return nil }
+        let results = try await metrics(requested, selectedBy: Definition(threshold).labelSelector, at: instant)
+        guard case .number(let number)? = results.first?.value else { return nil }
         return ThresholdReading(number)
     }
 

@@ -17,12 +17,13 @@ package struct PortFilter: Equatable, Sendable {
     package var attributes = RowFilter.none
     /// nil for all ports.
     package var list: List?
-    /// Whether it leaves out each LAG with known members, whose counters have the same packets.
-    package var omitsLAGs: Bool = false
+    /// The times at which scans of polls leave a port out, because a LAG and its members count the same packets. Ports
+    /// have the agent address and the ifIndex of their time.
+    package var repeated: [IPAddress: [UInt32: Intervals]] = [:]
 
     package static let none = PortFilter()
 
-    var needsNames: Bool { attributes != .none || omitsLAGs }
+    var needsNames: Bool { attributes != .none }
 
     /// Whether the selected ports count all traffic of their agents.
     package var coversAllTraffic: Bool { attributes == .none && list == nil }
@@ -40,23 +41,17 @@ extension PortFilter: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.write(attributes)
         writer.write(list?.mapValues { $0.ordered() })
-        writer.write(omitsLAGs)
+        writer.write(repeated)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         attributes = try reader.value()
         list = try reader.value([IPAddress: [UInt32]]?.self)?.mapValues { Set($0) }
-        omitsLAGs = try reader.value()
+        repeated = try reader.value()
     }
 }
 
 extension AgentProfile {
-    /// Open vSwitch has no interface for a LAG, so the type decides whether the first of its ports is one.
-    var lagsWithMembers: Set<UInt32> {
-        let firstPorts: [UInt32] = lags.filter { Set($0).count > 1 }.map { $0[0] }
-        return Set(firstPorts).intersection(interfacesByType["ieee8023adLag"] ?? [])
-    }
-
     /// - Parameter filter: has at least one condition.
     func interfaces(matching filter: RowFilter, of agent: IPAddress, _ assigned: AssignedNames?) -> Set<UInt32> {
         let all = interfacesByType.values.joined()

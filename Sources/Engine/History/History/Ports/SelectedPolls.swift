@@ -72,10 +72,15 @@ extension ScannedAgent {
         let isOnePort = earlier.currentIfIndex(ifIndex) == port.ifIndex && earlier.currentAddress == port.agent
         guard isOnePort, agent.isInScope else { return nil }
         guard agent.isSelected(ifIndex, by: filter.attributes), filter.lists(port) else { return nil }
-        if filter.omitsLAGs, agent.lagsWithMembers.contains(ifIndex) { return nil }
         let source = DataSource(classNumber: 0, index: ifIndex)
         guard agent.admits(source), wanted == nil || agent.portClass(source) == wanted else { return nil }
         return port
+    }
+
+    /// The time that stands for a poll, which may reach back into a time that was not recorded.
+    fileprivate func middle(of poll: Range<Int64>) -> Int64 {
+        let recorded: Range<Int64> = times.range(containing: poll.upperBound - 1)?.clamped(to: poll) ?? poll
+        return recorded.lowerBound + Int64(recorded.count / 2)
     }
 }
 
@@ -93,7 +98,7 @@ extension ScanContext {
         let rollups = parts.filter { $0.level > 0 }.map {
             (end: $0.interval.upperBound, arrivals: snapshot.rolledUp(tier: $0.level))
         }
-        let selectsAllPorts = scope.filter == .none && portClass == nil
+        let selectsAllPorts = scope.filter.coversAllTraffic && portClass == nil
         // With former addresses, it differs from agent to agent whether it is in the scope.
         let usesRepresentatives = selectsAllPorts && selection.identities.uses.isEmpty
         func visit(_ columns: PollColumns, _ part: HistorySnapshot.Part) {
@@ -103,8 +108,14 @@ extension ScanContext {
                 let representative = usesRepresentatives ? agents.representative(of: group.agent)?.object : nil
                 guard let agent = representative ?? agents[group.agent] else { continue }
                 let isUnfiltered = selectsAllPorts && agent.hasOnlySelectedPorts
+                let repeated: [UInt32: Intervals]? = scope.filter.repeated[group.agent]
                 func append(during times: Range<Int64>) {
                     polls.append(group, during: times, scope) { ifIndex, interval in
+                        if let omitted = repeated?[ifIndex],
+                            omitted.contains(agent.middle(of: interval.clamped(to: scope.interval)))
+                        {
+                            return nil
+                        }
                         if isUnfiltered { return PortID(agent: group.agent, ifIndex: ifIndex) }
                         let start = PortPoint.start(of: interval)
                         return agent.port(ifIndex, from: start, to: interval.upperBound, scope.filter, portClass)

@@ -25,7 +25,6 @@ package final class ScannedAgent {
     /// Whether any of its datagrams has counted.
     var isSeen = false
     private lazy var linksOfLAGs = naming.links(ofLAGs: profile?.lags ?? []) { profile?.interfaceNames[$0] }
-    private(set) lazy var lagsWithMembers: Set<UInt32> = profile?.lagsWithMembers ?? []
     private var classes: [UInt32: PortClass] = [:]
     private var coarsestLevel: Int?
     private var filteredPorts: Set<UInt32>?

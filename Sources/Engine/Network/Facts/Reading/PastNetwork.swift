@@ -26,7 +26,7 @@ package struct PastNetwork: Sendable {
 
     package func precedes(_ milestone: Milestone) -> Bool { interval.lowerBound < facts.log.time(of: milestone) }
 
-    private var agents: Set<IPAddress> { Set(facts.log.devices).union(current.devices.keys).union(successors.keys) }
+    package var agents: Set<IPAddress> { Set(facts.log.devices).union(current.devices.keys).union(successors.keys) }
 
     private func input(of agent: IPAddress) -> DerivedFacts.DeviceInput {
         let subject = facts.log[agent]

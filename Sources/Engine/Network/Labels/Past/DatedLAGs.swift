@@ -22,31 +22,16 @@ package struct DatedLAGs: Sendable {
     /// The role of a port at each time; nil if its agent has never had a LAG.
     package func role(of ifIndex: UInt32, at agent: IPAddress) -> Dated<LAGRole?>? { roles[agent]?[ifIndex] }
 
-    /// Deselects each LAG while any of its members is selected.
-    package func removingLAGsOfMembers(from selection: DatedSelection) -> DatedSelection {
-        removing(from: selection) { selected, roles in roles.lags(withMemberAmong: selected) }
-    }
-
     /// Deselects each LAG while only some of its members are selected, because it also counts the others.
     package func removingSharedLAGs(from selection: DatedSelection) -> DatedSelection {
-        removing(from: selection) { selected, roles in
-            let used: PortTimelines<Bool> = roles.lags(withMemberAmong: selected)
-            guard used != .never else { return used }
-            let unselected: PortTimelines<Bool> = selected.mapTimelines { $0.map { !$0 } }
-            return used.intersection(roles.lags(withMemberAmong: unselected))
-        }
-    }
-
-    private func removing(
-        from selection: DatedSelection,
-        _ lags: (_ selected: PortTimelines<Bool>, _ roles: PortTimelines<LAGRole?>) -> PortTimelines<Bool>
-    ) -> DatedSelection {
         selection.ports.keys.reduce(into: selection) { result, agent in
             guard let roles = roles[agent] else { return }
             let selected: PortTimelines<Bool> = selection[agent]
-            result[agent] = selected.combined(with: lags(selected, roles)) { isSelected, isRemoved in
-                isSelected && !isRemoved
-            }
+            let used: PortTimelines<Bool> = roles.lags(withMemberAmong: selected)
+            guard used != .never else { return }
+            let unselected: PortTimelines<Bool> = selected.mapTimelines { $0.map { !$0 } }
+            let shared: PortTimelines<Bool> = used.intersection(roles.lags(withMemberAmong: unselected))
+            result[agent] = selected.combined(with: shared) { isSelected, isShared in isSelected && !isShared }
         }
     }
 }
