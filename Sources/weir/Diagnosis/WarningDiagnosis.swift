@@ -63,6 +63,7 @@ package enum WarningDiagnosis {
                     + "counted, so Weir estimates the rate from the counters.",
                 advice:
                     "Fix the sampling rate on \(who), or state the true one in the label `sampling_rate` of these ports. "
+                    + "DDoS detection ignores that label, so this fault remains if it contradicts the counters. "
                     + "/fabric/problems/json?kind=sampling_mismatch lists them.")
         }
         guard let (what, advice) = wording(of: warning.kind, who: who, example: warning.example) else { return nil }

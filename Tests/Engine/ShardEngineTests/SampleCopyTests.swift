@@ -143,6 +143,100 @@ import Testing
         #expect((1_500...1_564).contains(counted))
     }
 
+    /// Sends one sample per second, and the same again after a delay.
+    private func sendTwice(
+        _ seconds: ClosedRange<UInt32>, delay: UInt32, from source: UInt32, offset: UInt32, start: UInt32 = 100
+    ) {
+        for second in seconds {
+            sender.wait(1)
+            send([sample(second)], number: second, second: second)
+            guard second > start + delay else { continue }
+            let sent: UInt32 = second - delay
+            send([sample(sent)], from: source, number: sent &+ offset, second: sent)
+        }
+    }
+
+    /// The copies that are under way at first count, because nothing was remembered before them.
+    @Test(arguments: [45, 120, 600] as [UInt32], [[2, 0], [2, 5_000_000], [1, 0], [1, 5_000_000]] as [[UInt32]])
+    func delayedCopies(delay: UInt32, feed: [UInt32]) {
+        let settled: UInt32 = 300 + 3 * delay
+        sendTwice(1...settled, delay: delay, from: feed[0], offset: feed[1])
+        let before: UInt64 = counted
+        print("delay \(delay), feed \(feed): \(before - UInt64(settled)) copies have counted")
+        #expect(before >= settled && before <= settled + 2 * delay + 64)
+        sendTwice(settled + 1...settled + 400, delay: delay, from: feed[0], offset: feed[1])
+        #expect(counted == before + 400 && sender.view()?.agent.sharedBy == [])
+    }
+
+    @Test(arguments: [45, 120, 600] as [UInt32], [0, 5_000_000] as [UInt32])
+    func copiesUnderWayFromAnotherSourceAreKnownByTheirNumbers(delay: UInt32, offset: UInt32) {
+        let end: UInt32 = 900 + 2 * delay
+        sendTwice(1...end, delay: delay, from: 2, offset: offset, start: 700)
+        #expect(counted >= end && counted <= end + 3)
+        #expect(sender.view()?.agent.sharedBy == [])
+    }
+
+    @Test func aWrongPresumptionEndsAfterItsDelay() {
+        for second: UInt32 in 1...700 {
+            sender.wait(1)
+            send([sample(second)], number: second, second: second)
+            if second > 300 { send([sample(second - 40, from: 2)], from: 2, number: second - 40, second: second - 40) }
+        }
+        #expect(counted == 700 + 400 - 40 && sender.view()?.agent.sharedBy.count == 2)
+    }
+
+    @Test func aDelayedFeedCountsOnceTheOriginalsStop() {
+        sendTwice(1...500, delay: 120, from: 2, offset: 0)
+        let before: UInt64 = counted
+        for second: UInt32 in 381...600 {
+            sender.wait(1)
+            send([sample(second)], from: 2, number: second, second: second)
+        }
+        #expect(counted == before + 100)
+    }
+
+    @Test func aRestartAndReorderingBesideADelayedFeedLoseNothing() {
+        sendTwice(1...700, delay: 120, from: 1, offset: 5_000_000)
+        let before: UInt64 = counted
+        for second: UInt32 in Array(702...720) + [701] {
+            sender.wait(1)
+            send([sample(second)], number: second, second: second)
+        }
+        for second: UInt32 in 1...800 {
+            sender.wait(1)
+            send([sample(second)], number: second, second: second)
+        }
+        #expect(counted == before + 20 + 800)
+    }
+
+    @Test func aDeviceThatHasBootedLaterIsNoDelayedFeed() {
+        for second: UInt32 in 121...700 {
+            sender.wait(1)
+            send([sample(second)], number: second, second: second)
+            send([sample(second - 120, from: 2)], from: 2, number: second - 120, second: second - 120)
+        }
+        #expect(counted == 2 * 580)
+    }
+
+    @Test func aCaptureThatIsReplayedInALoopIsNoDelayedFeed() {
+        for _ in 1...4 {
+            for second: UInt32 in 100...199 {
+                sender.wait(1)
+                send([sample(second)], number: second, second: second)
+            }
+        }
+        #expect(counted == 400)
+    }
+
+    @Test func aMovedShardKnowsTheDelayedFeed() throws {
+        sendTwice(1...500, delay: 120, from: 2, offset: 0)
+        let moved = Shard()
+        try moved.restore(ShardSnapshot(of: sender.shard).pieces)
+        let copy = Datagram(sequence: 381, uptime: 86_781_000, [sample(381)]).bytes
+        moved.ingest(copy.span.bytes, udpSource: IPAddress(v4: 0xC000_0202), arrival: sender.now)
+        #expect(moved.counters.flowSamples == counted)
+    }
+
     @Test func restartsAndReordering() {
         for _ in 1...4 {
             for number: UInt32 in [1, 2, 4, 3, 5, 6, 7, 8, 9, 10] {

@@ -20,10 +20,23 @@ private final class Switch {
     private var seconds: UInt32 = 0, number: UInt32 = 0
     private var totals = SIMD4<Double>.zero
 
-    var finding: RateFinding? { sender.shard.agents[sender.agent]?.rateFindings(at: sender.now).first }
+    var findings: [RateFinding] { sender.shard.agents[sender.agent]?.rateFindings(at: sender.now) ?? [] }
+    var finding: RateFinding? { findings.first }
     var liveRate: Double { sender.number("frames", at: .port(1)) ?? 0 }
 
     init() throws { sender.shard.setFlows([try ActiveFlow("frames", keys: ["ipsource"], value: "frames")]) }
+
+    func state(rate: UInt32) {
+        var labels = LabelTable()
+        labels.devices[sender.agent] = DeviceLabels(name: "leaf1", labels: [RateFinding.label: "\(rate)"])
+        sender.shard.memory.labels = labels
+    }
+
+    /// Replaces its shard with an empty one.
+    func restartCollector() throws {
+        sender = try Switch().sender
+        sender.wait(Double(seconds))
+    }
 
     func run(seconds count: Int) {
         for _ in 0..<count {
@@ -131,9 +144,7 @@ private final class Switch {
         device.input = (0, 0)
         device.run(seconds: 20)
         let uncorrected: Double = device.liveRate
-        var labels = LabelTable()
-        labels.devices[device.sender.agent] = DeviceLabels(name: "leaf1", labels: [RateFinding.label: "1000"])
-        device.sender.shard.memory.labels = labels
+        device.state(rate: 1_000)
         device.run(seconds: 60)
         #expect(device.finding?.state == .stated && isNear(device.liveRate, uncorrected / 6, within: 0.01))
         device.sender.shard.memory.labels = LabelTable()
@@ -141,13 +152,50 @@ private final class Switch {
         #expect(device.finding == nil)
     }
 
+    @Test func aLabelStopsNoComparison() throws {
+        let device = try Switch()
+        device.state(rate: device.reportedRate)
+        device.run(seconds: 65)
+        #expect(device.findings.map(\.state) == [.suspected, .stated])
+        let reported: Double = device.liveRate
+        device.run(seconds: 115)
+        #expect(
+            device.findings.map(\.state) == [.corrected, .stated] && isNear(device.liveRate, reported, within: 0.01))
+    }
+
+    @Test func aStoredDecisionIsResumed() throws {
+        let device = try corrected()
+        let (decision, before) = (try #require(device.finding?.decision), device.liveRate)
+        #expect(decision.error > 0.05 && decision.error < 0.15)
+        try device.restartCollector()
+        device.run(seconds: 1)
+        #expect(device.sender.view()?.resume(decision) == true)
+        device.run(seconds: 25)
+        #expect(device.finding?.decision == decision && isNear(device.liveRate, before, within: 0.01))
+        device.run(seconds: 300)
+        #expect(device.finding?.decision == decision && device.finding?.mismatch != nil)
+    }
+
+    @Test(arguments: [1_000, 4_000] as [UInt32])
+    func aStoredDecisionEndsIfTheDeviceWasFixedMeanwhile(rate: UInt32) throws {
+        let device = try Switch()
+        device.reportedRate = 4_000
+        device.run(seconds: 180)
+        let decision: RateCorrection = try #require(device.finding?.decision)
+        try device.restartCollector()
+        (device.trueRate, device.reportedRate) = (rate, rate)
+        device.run(seconds: 1)
+        #expect(device.sender.view()?.resume(decision) == (rate == decision.reportedRate))
+        device.run(seconds: 35)
+        #expect(device.sender.view()?.resume(decision) == false && device.finding == nil)
+    }
+
     @Test(arguments: [20, 75, 170])
     func aShardThatMovesDecidesAlike(second: Int) throws {
         let (staying, moving) = (try Switch(), try Switch())
         for device in [staying, moving] { device.run(seconds: second) }
         let pieces: [[UInt8]] = ShardSnapshot(of: moving.sender.shard).pieces
-        moving.sender = try Switch().sender
-        moving.sender.wait(Double(second))
+        try moving.restartCollector()
         try moving.sender.shard.restore(pieces)
         for device in [staying, moving] { device.run(seconds: 100) }
         #expect(staying.finding != nil && moving.finding == staying.finding && moving.liveRate == staying.liveRate)

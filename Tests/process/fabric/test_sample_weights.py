@@ -5,7 +5,7 @@ import struct
 
 import pytest
 from security.accounts import command
-from weirtest import capture, check, counters_sample, datagram, equal, framed, opaque, wait_equal
+from weirtest import capture, check, counters_sample, datagram, equal, framed, opaque, wait_equal, wait_until
 from weirtest.captures import replay
 from weirtest.clusters import clustered
 from weirtest.switches import frame, interface, problems, replayed
@@ -60,12 +60,67 @@ def test_a_wrong_rate_is_corrected(directory):
     with replayed(capture(directory / "decided.pcap", feed(range(201), content)), *define) as server:
         flow, warnings = total(server, 200)
         check("the history is corrected from its start", abs(flow["rate"] / BITS - 1) < 0.02, flow)
+        low, high = (bound / flow["total"] for bound in flow["range"])
+        check("its range has the error of the estimate", 0.85 < low < 0.95 and 1.05 < high < 1.15, flow)
         check("without a warning", "sampling_mismatch" not in warnings, warnings)
         equal("nothing is mitigated", server.json("/bgp/flow/json"), {})
         evidence = [one["evidence"] for one in problems(server) if one["kind"] == "sampling_mismatch"]
         equal("the problem has the rate", [one["correctedSamplingRate"] for one in evidence], [TRUE_RATE])
         report = doctor(server)
         check("weir doctor has a fault", report.returncode == 1 and "1 in 60000" in report.stdout, report.stdout)
+
+
+@pytest.mark.parametrize(("stated", "is_attack"), [(1, True), (6 * TRUE_RATE, False)])
+def test_a_label_does_not_affect_protection(directory, stated, is_attack):
+    def content(second):
+        return samples(second, 6 * TRUE_RATE, "10.2.0.1" if second < 170 else "203.0.113.9")
+
+    limits = {"udp": {"packets": TRUE_RATE // 2 if is_attack else 2 * TRUE_RATE * SAMPLES_PER_SECOND}}
+    protection = {"mode": "automatic", "groups": {"all": {"prefixes": ["203.0.113.0/24"], "thresholds": limits}}}
+    rule = {"switches": [AGENT], "labels": {"sampling_rate": str(stated)}}
+    (directory / "define.json").write_text(json.dumps({"protection": protection, "labels": {"rate": rule}}))
+    path = capture(directory / "stated.pcap", feed(range(201), content))
+    with replayed(path, "--define", directory / "define.json") as server:
+        flow, _ = total(server, 200)
+        check("flows have the stated rate", abs(flow["rate"] * TRUE_RATE / BITS / stated - 1) < 0.02, flow)
+        equal("mitigation follows the counters", bool(server.json("/bgp/flow/json")), is_attack)
+        check("weir doctor still has the fault", "1 in 60000" in doctor(server).stdout)
+
+
+def wrong_feed(directory, seconds):
+    return capture(directory / f"{seconds.start}.pcap", feed(seconds, lambda second: samples(second, 6 * TRUE_RATE)))
+
+
+def check_correction_is_resumed(server):
+    """The capture has ended before the port's second poll."""
+    flow, _ = total(server, 15)
+    check("the history", abs(flow["rate"] / BITS - 1) < 0.1, flow)
+    wait_until("weir doctor has the fault", lambda: "1 in 60000" in doctor(server).stdout, 30)
+
+
+def test_a_correction_outlasts_a_crash(directory):
+    (directory / "define.json").write_text(json.dumps({"flows": {"all": {"keys": "ipsource", "value": "bytes"}}}))
+    options = ("--data-dir", directory / "data", "--define", directory / "define.json")
+    with replayed(wrong_feed(directory, range(201)), *options):
+        records = (directory / "data").rglob
+        wait_until("it is stored", lambda: any(one.is_file() for one in records("*sampling-rates*")), 30)
+    with replayed(wrong_feed(directory, range(210, 236)), *options) as server:
+        check_correction_is_resumed(server)
+        [live] = server.json("/activeflows/ALL/all/json")
+        check("live flows", 0.7 < 8 * live["value"] / BITS < 1.4, live)
+
+
+@pytest.mark.exhaustive
+def test_a_correction_outlasts_its_worker(directory):
+    with clustered(workers=1) as cluster:
+        cluster.add_ingest("ingest-1", *replay(wrong_feed(directory, range(201)))).wait_line("replayed ", 100)
+        wait_until("the correction", lambda: "1 in 60000" in doctor(cluster.front).stdout, 30)
+        for node in cluster.ingests + cluster.workers:
+            node.kill()
+        cluster.add_worker("worker-1")
+        cluster.wait_map(1)
+        cluster.add_ingest("ingest-1", *replay(wrong_feed(directory, range(210, 236)))).wait_line("replayed ", 100)
+        check_correction_is_resumed(cluster.front)
 
 
 def test_copies_count_once(directory):

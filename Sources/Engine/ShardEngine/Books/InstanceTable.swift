@@ -148,6 +148,13 @@ extension InstanceTable {
     /// The sequence number of the latest sample; nil for an unknown series.
     func lastNumber(of key: SampleInstance.Key) -> UInt32? { place(of: key).map { series[$0].sequence.last } }
 
+    /// How many samples have followed the one with this number; nil unless it is among those that the series has counted.
+    func age(of number: UInt32, in key: SampleInstance.Key) -> UInt32? {
+        guard let place = place(of: key) else { return nil }
+        let age: UInt32 = series[place].sequence.last &- number
+        return UInt64(age) < UInt64(series[place].samples) ? age : nil
+    }
+
     /// The sampling rate for a sample of the series that declares none.
     func samplingRate(of place: Int) -> UInt32 { series[place].sampling.assumed(missed: losses(of: place).missed) }
 

@@ -29,6 +29,8 @@ final class RecentSamples {
         var originalDevice: Int?
         /// The digests of the samples that are to be remembered.
         var originals: [UInt64] = []
+        /// That of the first flow sample that may be an original.
+        var firstFlow: UInt64?
     }
 
     /// By digest, in two generations.
@@ -40,8 +42,9 @@ final class RecentSamples {
     /// That of the last datagram with a sample that repeats a number without being a copy.
     private var irregularSerial: UInt32 = 0
     private var hasFoundCopies: Bool = false
+    private var delayed = DelayedFeeds()
 
-    /// A copy may be this much later than its original, unless there are too many samples. Unit: nanoseconds.
+    /// Digests are retained for this long, unless there are too many. Unit: nanoseconds.
     private static let generationLength: Int64 = 30_000_000_000
     private static let generationCountMax: Int = 16_384
     private static let fullDatagramsMax: UInt32 = 1_024
@@ -50,6 +53,9 @@ final class RecentSamples {
     private static let lifetime: Int64 = 150_000_000_000
     /// A device may buffer the samples for each collector separately. Unit: milliseconds.
     private static let uptimeTolerance: UInt32 = 10_000
+
+    /// The first number that arrives after a start is at most this, even if some are lost while the links come up.
+    static let firstNumberMax: UInt32 = 16
 
     init(at arrival: Int64) { (generationStart, lastRepeat) = (arrival, arrival) }
 
@@ -64,6 +70,39 @@ final class RecentSamples {
 
     func hasExpired(at arrival: Int64) -> Bool { arrival - lastRepeat > Self.lifetime }
 
+    /// - Returns: the index of the originals' stream if the entire datagram is a copy from a delayed feed.
+    func originalDevice(ofDelayed header: DatagramHeader, udpSource: IPAddress, arrival: Int64) -> Int? {
+        let stamp = DelayedFeeds.Stamp(uptime: header.uptimeMilliseconds, arrival: arrival)
+        let source = UInt16(truncatingIfNeeded: udpSource.stableHash)
+        let device: Int? = delayed.originalDevice(of: stamp, subAgent: header.subAgent, source: source)
+        if device != nil || delayed.isBehind(stamp) { lastRepeat = max(lastRepeat, arrival) }
+        return device
+    }
+
+    /// Presumes a delayed feed if the first datagram from a source has only numbers that have been received.
+    /// - Parameters:
+    ///   - original: the newest datagram from another source.
+    ///   - age: how many samples of its series have followed a number; nil if that was not received.
+    func presumeFeed(
+        of bytes: RawSpan, _ header: DatagramHeader, udpSource: IPAddress, arrival: Int64,
+        after original: DelayedFeeds.Stamp, age: (SampleInstance.Key, UInt32) -> UInt32?
+    ) {
+        var areReceived: Bool = true
+        var hasHighNumber: Bool = false
+        NumberedSample.forEach(in: bytes, header, isProbing: false) { sample in
+            guard let later = age(sample.key, sample.number) else {
+                areReceived = false
+                return
+            }
+            // Another device that has just started has low numbers, and may be polled as often.
+            if sample.key.kind == .flow, sample.number > max(later, Self.firstNumberMax) { hasHighNumber = true }
+        }
+        guard areReceived, hasHighNumber else { return }
+        let stamp = DelayedFeeds.Stamp(uptime: header.uptimeMilliseconds, arrival: arrival)
+        let source = UInt16(truncatingIfNeeded: udpSource.stableHash)
+        delayed.presume(stamp, after: original, subAgent: header.subAgent, source: source)
+    }
+
     /// - Parameter lastNumber: the latest sequence number of a series; nil for a new one.
     func examine(
         _ bytes: RawSpan, _ header: DatagramHeader, udpSource: IPAddress, arrival: Int64,
@@ -74,6 +113,7 @@ final class RecentSamples {
         let origin = Origin(
             number: header.sequenceNumber, uptimeMilliseconds: header.uptimeMilliseconds, serial: serial, source: source
         )
+        let stamp = DelayedFeeds.Stamp(uptime: header.uptimeMilliseconds, arrival: arrival)
         var found = Examination(origin: origin)
         var matches: [(sample: NumberedSample, original: Origin)] = []
         NumberedSample.forEach(in: bytes, header, isProbing: isProbing) { sample in
@@ -84,8 +124,12 @@ final class RecentSamples {
             let advances: Bool = step.map { (1...windowNumbers).contains($0) } ?? false
             if step != nil, !advances { irregularSerial = serial }
             // Equal packets of an agent that does not number its samples are no copies.
-            guard sample.number != 0, step != 0, advances || hasFoundCopies else { return }
-            found.originals.append(sample.digest)
+            guard sample.number != 0, step != 0 else { return }
+            if advances || hasFoundCopies { found.originals.append(sample.digest) }
+            // Two devices may have equal counters.
+            guard sample.key.kind == .flow else { return }
+            delayed.compare(sample.digest, in: stamp, subAgent: header.subAgent, source: source)
+            found.firstFlow = found.firstFlow ?? sample.digest
         }
         for (sample, original) in matches where isCopy(sample, in: origin, of: original) {
             found.copies.append(sample.range)
@@ -112,7 +156,7 @@ final class RecentSamples {
     }
 
     /// Called once the samples have counted.
-    func remember(_ examination: Examination, device: Int?, arrival: Int64) {
+    func remember(_ examination: Examination, subAgent: UInt32, device: Int?, arrival: Int64) {
         let age: Int64 = arrival - generationStart
         if age > Self.generationLength || current.count + examination.originals.count > Self.generationCountMax {
             previous = age > 2 * Self.generationLength ? [:] : current
@@ -121,6 +165,8 @@ final class RecentSamples {
         }
         var origin: Origin = examination.origin
         origin.device = device.map { UInt16(clamping: $0) } ?? .max
+        let stamp = DelayedFeeds.Stamp(uptime: origin.uptimeMilliseconds, arrival: arrival)
+        delayed.note(counted: stamp, digest: examination.firstFlow, subAgent: subAgent, device: origin.device)
         for digest in examination.originals.prefix(Self.generationCountMax) {
             // Two equal samples in one datagram show that the agent shares their numbers.
             if current.updateValue(origin, forKey: digest)?.serial == origin.serial { irregularSerial = origin.serial }
@@ -134,6 +180,7 @@ final class RecentSamples {
         for number in [serial, irregularSerial] { writer.write(number) }
         writer.write(hasFoundCopies)
         for generation in [current, previous] { writer.write(generation) }
+        writer.write(delayed)
     }
 
     init(from reader: inout WireReader, _ bounds: AgentBounds) throws(WireError) {
@@ -144,6 +191,7 @@ final class RecentSamples {
         hasFoundCopies = try reader.value()
         current = try reader.value()
         previous = try reader.value()
+        delayed = try reader.value()
     }
 }
 

@@ -46,6 +46,8 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     let checksRates: Bool
     /// Whether that of the current sample is suspected.
     var isRateSuspected = false
+    /// What it counts with in DDoS detection, which labels must not affect; nil if that is the sample's own rate.
+    private var detectionRate: (rate: UInt32, isCorrected: Bool)?
     /// Where the current sample is tallied once its length is known.
     private var tallied: (slot: RateSlot, reportedRate: UInt32, dataSource: Int, isUndirected: Bool)?
 
@@ -179,10 +181,12 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
     private mutating func checkRate(of sample: inout FlowSample, dataSource: Int) {
         let slot = RateSlot(source: source, isEgress: sample.direction == .egress)
         tallied = (slot, sample.samplingRate, dataSource, sample.omitsDataSource || sample.input == sample.output)
-        guard checksRates, let rate = agent.rateChecks.rates[slot.index], rate.isStated || rate.reportedRate == sample.samplingRate
-        else { return }
-        isRateSuspected = rate.isSuspected(at: arrival)
-        sample.samplingRate = rate.trueRate ?? sample.samplingRate
+        guard checksRates else { return }
+        let known: PortRate? = agent.rateChecks.rates[slot.index].flatMap { $0.reportedRate == sample.samplingRate ? $0 : nil }
+        let measuredRate: UInt32 = known?.trueRate ?? sample.samplingRate
+        isRateSuspected = known?.isSuspected(at: arrival) == true
+        detectionRate = (measuredRate, known?.trueRate != nil)
+        sample.samplingRate = agent.rateChecks.statedRates[slot.index]?.trueRate ?? measuredRate
     }
 
     /// Counts a flow sample for its data source, and finds out whether anything looks at its contents.
@@ -192,16 +196,14 @@ struct DatagramIngest: DatagramVisitor, ~Copyable {
         tapped = nil
         tallied = nil
         isRateSuspected = false
+        detectionRate = nil
         guard let dataSource = complete(&sample) else { return }
         if isTapped {
-            // Labels need a lower role than protection, so a stated rate must not make ordinary traffic an attack.
-            var capped = sample
-            capped.samplingRate = min(sample.samplingRate, tallied?.reportedRate ?? .max)
+            var detected = sample
+            detected.samplingRate = detectionRate?.rate ?? sample.samplingRate
             // A rate that is taken from the counters already makes up for the samples that the agent has dropped.
-            if checksRates, let tallied, agent.rateChecks.rates[tallied.slot.index]?.isCorrected == true {
-                capped.samplePool = 0
-            }
-            tapped = (capped, dataSource)
+            if detectionRate?.isCorrected == true { detected.samplePool = 0 }
+            tapped = (detected, dataSource)
         }
         isIngress = sample.direction == .ingress
         findHosts(at: sample.port ?? 0)

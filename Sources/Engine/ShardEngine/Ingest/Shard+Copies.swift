@@ -13,6 +13,13 @@ extension Shard {
         udpSource: IPAddress, arrival: Int64, weight: UInt8
     ) {
         if recent.hasExpired(at: arrival) { agent.recentSamples = nil }
+        if let original = recent.originalDevice(ofDelayed: header, udpSource: udpSource, arrival: arrival),
+            !agent.isNext(header, from: udpSource, in: original)
+        {
+            agent.book(copy: header, byteCount: bytes.byteCount, of: original, udpSource, arrival: arrival)
+            counters.duplicates &+= 1
+            return
+        }
         let found = recent.examine(bytes, header, udpSource: udpSource, arrival: arrival) {
             agent.instanceTable.lastNumber(of: $0)
         }
@@ -22,7 +29,9 @@ extension Shard {
             return
         }
         var place: SequenceCheck = agent.book(header, bytes, udpSource: udpSource, arrival: arrival)
-        if place.verdict != .duplicate { recent.remember(found, device: place.device, arrival: arrival) }
+        if place.verdict != .duplicate {
+            recent.remember(found, subAgent: header.subAgent, device: place.device, arrival: arrival)
+        }
         guard !found.copies.isEmpty else {
             return ingest(
                 bytes, header, of: agent, place, samples: samples, udpSource: udpSource, arrival: arrival,
@@ -52,6 +61,11 @@ extension Shard {
 }
 
 extension Agent {
+    fileprivate func isNext(_ header: DatagramHeader, from udpSource: IPAddress, in device: Int) -> Bool {
+        guard device < subAgents.count, subAgents[device].source == udpSource else { return false }
+        return header.sequenceNumber == subAgents[device].sequence.last &+ 1
+    }
+
     /// Counts a datagram that has only copies. A stream that it continues takes its number, which would be missed
     /// otherwise. It starts no stream, and restarts none.
     /// - Parameter original: the index in `subAgents` of the stream that had its samples first.
@@ -83,7 +97,29 @@ extension Agent {
     @inline(never)
     func mayBeSecondFeed(_ header: DatagramHeader) -> Bool {
         guard DatagramSequence.uptimeFell(from: uptimeMilliseconds, to: header.uptimeMilliseconds) else { return true }
+        // A collector may forward with the device's address. After a reboot, the numbers begin anew.
+        let isBehind: Bool = DelayedFeeds.delays.contains(Int64(uptimeMilliseconds - header.uptimeMilliseconds))
+        if isBehind, header.sequenceNumber > RecentSamples.firstNumberMax { return true }
         return subAgents.count { $0.number == header.subAgent } > 1
+    }
+
+    /// Called for such a datagram before its samples count.
+    /// - Parameter device: the index of its stream in `subAgents`.
+    @inline(never)
+    func noteSecondFeed(_ bytes: RawSpan, _ header: DatagramHeader, device: Int?, udpSource: IPAddress, arrival: Int64)
+    {
+        instanceTable.hasRepeatedNumber = true
+        guard let device, subAgents[device].firstArrival == arrival else { return }
+        let others: [SubAgent] = subAgents.filter { $0.number == header.subAgent && $0.source != udpSource }
+        guard let other = others.max(by: { $0.lastArrival < $1.lastArrival }) else { return }
+        let original = DelayedFeeds.Stamp(uptime: other.sequence.uptimeMilliseconds, arrival: other.lastArrival)
+        let delay: Int64 = DelayedFeeds.Stamp(uptime: header.uptimeMilliseconds, arrival: arrival).delay(
+            after: original)
+        guard DelayedFeeds.delays.contains(delay), (arrival - other.firstArrival) / 1_000_000 >= delay else { return }
+        watchForCopies(at: arrival)
+        recentSamples?.presumeFeed(of: bytes, header, udpSource: udpSource, arrival: arrival, after: original) {
+            instanceTable.age(of: $1, in: $0)
+        }
     }
 
     /// Called after a sample has repeated a sequence number.

@@ -155,7 +155,9 @@ extension Agent {
     {
         let place = observe(header, bytes, udpSource: udpSource, arrival: arrival)
         statistics.note(place.verdict, byteCount: bytes.byteCount, from: udpSource)
-        if place.verdict == .restart, mayBeSecondFeed(header) { instanceTable.hasRepeatedNumber = true }
+        if place.verdict == .restart, mayBeSecondFeed(header) {
+            noteSecondFeed(bytes, header, device: place.device, udpSource: udpSource, arrival: arrival)
+        }
         lastArrival = max(lastArrival, arrival)
         if place.verdict != .late, place.verdict != .duplicate { uptimeMilliseconds = header.uptimeMilliseconds }
         return place

@@ -1,6 +1,6 @@
 // At each poll of a port: closes the windows of its two directions, and compares their samples with the counters.
 
-package import AgentRecords
+internal import AgentRecords
 internal import Bytes
 internal import Labels
 internal import SFlow
@@ -21,32 +21,28 @@ struct PolledPort {
     private static let samplesMin: UInt32 = 20
 
     func checkRates() {
-        // The label is unknown until the leader has sent the labels, which is not the same as absent.
-        let label: String?? = memory.labels.map {
-            $0.label(RateFinding.label, of: agent.address, port: reading.ifIndex)
-        }
         for isEgress in [false, true] {
             let slot = RateSlot(source: source, isEgress: isEgress)
             guard agent.rateChecks.isSampled(slot), arrival > agent.rateChecks.windows[slot.index].lastPoll else {
                 continue
             }
-            follow(label: label, slot)
+            followLabelAndReportedRate(of: slot)
             addCounters(to: slot)
         }
     }
 
     /// Applies a stated rate, and forgets what was found about a rate that the port no longer reports.
-    private func follow(label: String??, _ slot: RateSlot) {
-        let known: PortRate? = agent.rateChecks.rates[slot.index]
+    private func followLabelAndReportedRate(of slot: RateSlot) {
         let reportedRate: UInt32 = agent.rateChecks.tallies[slot.index].rate
-        let formerRate: UInt32? = known?.isStated == true ? known?.trueRate : nil
-        let statedRate: UInt32? = label.map { $0.flatMap { UInt32($0) } } ?? formerRate
-        if let statedRate, statedRate > 0 {
-            guard statedRate != formerRate else { return }
-            agent.rateChecks.set(PortRate(reportedRate: reportedRate, statedRate: statedRate, at: arrival), of: slot)
-        } else if let known, known.isStated || known.reportedRate != reportedRate {
+        if let known = agent.rateChecks.rates[slot.index], known.reportedRate != reportedRate {
             agent.rateChecks.set(nil, of: slot)
         }
+        // The label is unknown until the leader has sent the labels, which is not the same as absent.
+        guard let labels = memory.labels else { return }
+        let rate: UInt32? = labels.statedRate(of: SwitchPort(agent.address, reading.ifIndex))
+        guard rate != agent.rateChecks.statedRates[slot.index]?.trueRate else { return }
+        let stated: StatedRate? = rate.map { StatedRate(reportedRate: reportedRate, trueRate: $0, since: arrival) }
+        agent.rateChecks.state(stated, of: slot)
     }
 
     /// The packets and bytes since the previous poll, with discards and errors; nil if they are unknown.
@@ -80,7 +76,7 @@ struct PolledPort {
         // Cached counters stand still between their updates, and then make up for it.
         let hasAdvanced: Bool = counted.min() > 0
         if hasSamples, hasAdvanced, length >= Self.windowLengthMin {
-            if known?.isStated != true { compare(tally, with: window, slot, known) }
+            compare(tally, with: window, slot, known)
             agent.rateChecks.beginWindow(of: slot, at: arrival, followsGap: false)
         } else if length > (hasSamples ? Self.standstillMax : PortRate.evidenceLifetime) {
             if known?.trueRate == nil { agent.rateChecks.set(nil, of: slot) }
@@ -122,16 +118,5 @@ struct PolledPort {
         }
         return agent.instanceTable.series[series].sampling.isConfirmed(
             missed: agent.instanceTable.losses(of: series).missed)
-    }
-}
-
-extension Agent {
-    /// The ports whose sampling rate is suspected, corrected or stated.
-    package func rateFindings(at now: Int64) -> [RateFinding] {
-        rateChecks.rates.ordered { $0.key < $1.key }.compactMap { index, rate in
-            let slot = RateSlot(index: index)
-            guard case .numbered(let port) = sources[slot.source] else { return nil }
-            return rate.finding(of: SwitchPort(address, port.index), isEgress: slot.isEgress, at: now)
-        }
     }
 }

@@ -13,10 +13,20 @@ struct PortRate {
         let trueRate: UInt32
     }
 
+    /// The first estimate of the true rate, or the first one outside the error of that.
+    struct Decision {
+        let time: Int64
+        let trueRate: UInt32
+        /// See ``RateCorrection/error``.
+        let error: Double
+
+        func includes(_ rate: UInt32) -> Bool { abs(Double(rate) / Double(trueRate) - 1) <= error }
+    }
+
     let reportedRate: UInt32
     /// What its samples count with; nil while that is undecided.
     private(set) var trueRate: UInt32?
-    private(set) var isStated: Bool = false
+    private var decision: Decision?
     /// The latest windows with the same ratio.
     private var evidence: RateEvidence?
     /// While the rate is undecided: the windows before those, since a fault begins in the middle of one.
@@ -24,20 +34,18 @@ struct PortRate {
 
     /// Without a further window, a suspicion ends after this time. Unit: nanoseconds.
     static let evidenceLifetime: Int64 = 900_000_000_000
-    /// A stated rate also applies to the samples that arrived while its label was on the way. Unit: nanoseconds.
-    private static let labelDelayMax: Int64 = 300_000_000_000
     private static let earlierMax: Int = 8
 
     init(reportedRate: UInt32) { self.reportedRate = reportedRate }
 
-    init(reportedRate: UInt32, statedRate: UInt32, at now: Int64) {
-        self.reportedRate = reportedRate
-        trueRate = statedRate
-        isStated = true
-        earlier = [Span(start: max(0, now - Self.labelDelayMax), end: now + 1, trueRate: statedRate)]
+    /// Continues a correction that was decided before a restart.
+    init(resuming stored: RateCorrection) {
+        let time: Int64 = stored.interval.lowerBound
+        reportedRate = stored.reportedRate
+        trueRate = stored.trueRate
+        decision = Decision(time: time, trueRate: stored.trueRate, error: stored.error)
+        earlier = [Span(start: time, end: time, trueRate: stored.trueRate)]
     }
-
-    var isCorrected: Bool { trueRate != nil && !isStated }
 
     var affectsSamples: Bool { trueRate != nil || evidence?.isSuspicious == true }
 
@@ -65,6 +73,9 @@ struct PortRate {
         guard let evidence = next.evidence, evidence.isConclusive else { return next }
         if trueRate == nil { next.earlier = next.spans }
         next.trueRate = evidence.trueRate
+        if decision?.includes(evidence.trueRate) != true {
+            next.decision = Decision(time: evidence.end + 1, trueRate: evidence.trueRate, error: evidence.rateError)
+        }
         return next
     }
 
@@ -80,7 +91,7 @@ struct PortRate {
         func correction(_ span: Span) -> RateCorrection {
             RateCorrection(
                 port: port, isEgress: isEgress, reportedRate: reportedRate, trueRate: span.trueRate,
-                interval: span.start..<span.end)
+                interval: span.start..<span.end, error: decision?.error ?? 0)
         }
         guard trueRate != nil || isSuspected(at: now), let first = spans.first, let last = spans.last else {
             return nil
@@ -92,9 +103,10 @@ struct PortRate {
         }
         let current = Span(
             start: first.start, end: max(first.start, evidence?.end ?? last.end), trueRate: trueRate ?? last.trueRate)
+        let later: Span? = decision.map { Span(start: $0.time, end: Int64.max, trueRate: $0.trueRate) }
         return RateFinding(
-            state: isStated ? .stated : trueRate == nil ? .suspected : .corrected, current: correction(current),
-            earlier: spans.map(correction), mismatch: mismatch)
+            state: trueRate == nil ? .suspected : .corrected, current: correction(current),
+            earlier: spans.map(correction), decision: later.map(correction), mismatch: mismatch)
     }
 }
 
@@ -102,7 +114,7 @@ extension PortRate: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.write(reportedRate)
         writer.write(trueRate)
-        writer.write(isStated)
+        writer.write(decision)
         writer.write(evidence)
         writer.write(earlier)
     }
@@ -110,10 +122,23 @@ extension PortRate: WireCodable {
     init(from reader: inout WireReader) throws(WireError) {
         reportedRate = try reader.value()
         trueRate = try reader.value(UInt32?.self)
-        isStated = try reader.value()
+        decision = try reader.value(Decision?.self)
         evidence = try reader.value(RateEvidence?.self)
         earlier = try reader.value()
         guard trueRate != 0, earlier.count <= Self.earlierMax else { throw reader.fault(.badValue) }
+    }
+}
+
+extension PortRate.Decision: WireCodable {
+    func encode(into writer: inout WireWriter) {
+        writer.write(time)
+        writer.write(trueRate)
+        writer.write(number: error)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        (time, trueRate, error) = (try reader.time(), try reader.value(), try reader.amount())
+        guard trueRate > 0, error <= 1 else { throw reader.fault(.badValue) }
     }
 }
 

@@ -43,14 +43,15 @@ struct CounterWindow: BitwiseCopyable {
 struct RateChecks: ~Copyable {
     /// By slot, up to the highest one with a sample.
     private(set) var tallies = Slab<SampleTally>()
-    /// The number of `rates` that affect samples.
+    /// The number of `rates` and `statedRates` that affect samples.
     private var affectingCount: Int = 0
     /// When samples were last shed or lost in numbers, which spoils the open windows. Unit: nanoseconds since the Unix
     /// epoch.
     var lastDisturbance: Int64 = 0
     private(set) var windows = Slab<CounterWindow>()
-    /// By slot; only for the few ports with an excess or a stated rate.
+    /// By slot; only for the few ports with an excess.
     private(set) var rates: [Int: PortRate] = [:]
+    private(set) var statedRates: [Int: StatedRate] = [:]
 
     var affectsSamples: Bool { affectingCount > 0 }
 
@@ -88,6 +89,12 @@ struct RateChecks: ~Copyable {
         rates[slot.index] = rate
     }
 
+    mutating func state(_ rate: StatedRate?, of slot: RateSlot) {
+        affectingCount -= statedRates.count
+        statedRates[slot.index] = rate
+        affectingCount += statedRates.count
+    }
+
     mutating func extend(_ window: CounterWindow, of slot: RateSlot) { windows[slot.index] = window }
 
     mutating func beginWindow(of slot: RateSlot, at arrival: Int64, followsGap: Bool) {
@@ -119,6 +126,7 @@ extension RateChecks {
         }
         writer.write(lastDisturbance)
         writer.write(rates)
+        writer.write(statedRates)
     }
 
     init(from reader: inout WireReader, _ bounds: AgentBounds) throws(WireError) {
@@ -145,6 +153,10 @@ extension RateChecks {
         for (index, rate) in try reader.value([Int: PortRate].self) {
             guard tallies.indices.contains(index) else { throw reader.fault(.badValue) }
             set(rate, of: RateSlot(index: index))
+        }
+        for (index, rate) in try reader.value([Int: StatedRate].self) {
+            guard tallies.indices.contains(index) else { throw reader.fault(.badValue) }
+            state(rate, of: RateSlot(index: index))
         }
     }
 

@@ -96,6 +96,12 @@ struct RateEvidence {
     /// The counted packets for each sample.
     var trueRate: UInt32 { UInt32(min(counted[0] / max(1, samples), Double(UInt32.max)).rounded()) }
 
+    /// The relative half-width of its 95 % confidence interval, with the mean age of the counters.
+    var rateError: Double {
+        let ofCounters: Double = Double(SamplingComparison.counterAgeMax) / 2e9 / seconds
+        return min(1, 1.96 / samples.squareRoot() + ofCounters)
+    }
+
     func followed(by window: RateEvidence) -> RateEvidence {
         let isLong: Bool = samples > Self.memorySamples && seconds > 4 * Self.conclusiveSeconds
         let share: Double = isLong ? 0.5 : 1

@@ -14,8 +14,14 @@ struct SamplingProblems: Sendable {
     /// apply.
     fileprivate private(set) var corrected: [SwitchPort: [RateCorrection]] = [:]
 
+    /// The ports with a stated rate, at which only DDoS detection uses the correction.
+    private var stated: Set<SwitchPort> = []
+
     /// How long a verdict holds without another: the port may be idle, or wait for its turn in a large fabric.
     private static let lifetime = 2 * hour
+
+    /// A stated rate agrees with the counters up to this relative difference.
+    private static let labelTolerance: Double = 0.2
 
     var counts: (agreeing: Int, mismatched: Int) { (agreed.count, mismatched.count) }
 
@@ -25,10 +31,18 @@ struct SamplingProblems: Sendable {
     }
 
     mutating func note(_ findings: [RateFinding], at now: Int64) {
-        let decided: [RateFinding] = findings.filter { $0.state == .corrected && $0.mismatch != nil }
+        let labeled: [RateCorrection] = findings.filter { $0.state == .stated }.map(\.current)
+        let statedRates = Dictionary(labeled.map { ($0.port, Double($0.trueRate)) }) { first, _ in first }
+        let decided: [RateFinding] = findings.filter { finding in
+            let ratio: Double = statedRates[finding.current.port, default: 0] / Double(finding.current.trueRate)
+            return finding.state == .corrected && abs(ratio - 1) > max(Self.labelTolerance, finding.current.error)
+        }
         guard !decided.isEmpty || !corrected.isEmpty else { return }
-        let byPort: [SwitchPort: [RateFinding]] = Dictionary(grouping: decided, by: \.current.port)
-        corrected = byPort.mapValues { $0.map(\.current) }
+        stated = Set(statedRates.keys)
+        corrected = Dictionary(grouping: decided.map(\.current), by: \.port)
+        // A correction that was resumed after a restart has no comparison yet.
+        let byPort: [SwitchPort: [RateFinding]] = Dictionary(
+            grouping: decided.filter { $0.mismatch != nil }, by: \.current.port)
         let verdicts: [SamplingVerdict] = byPort.map { port, findings in
             SamplingVerdict(
                 agent: port.agent, ifIndex: port.ifIndex,
@@ -63,7 +77,8 @@ struct SamplingProblems: Sendable {
             let location = report.location(agent: port.agent, ifIndex: port.ifIndex)
             return verdict.mismatches.map { mismatch in
                 let correction: RateCorrection? = corrected[port]?.first { $0.isEgress == (mismatch.kind == .output) }
-                var problem = mismatch.problem(at: location, start: start, correction: correction)
+                var problem = mismatch.problem(
+                    at: location, start: start, correction: correction, isStated: stated.contains(port))
                 // The settings of one agent are one cause.
                 problem.subjects = [Subject.sampling(port.agent)]
                 return .failing(problem)
@@ -93,13 +108,14 @@ extension FabricReport {
 }
 
 extension SamplingMismatch {
-    fileprivate func problem(at location: FabricProblem.Location, start: Int64, correction: RateCorrection?)
-        -> FabricProblem
-    {
+    fileprivate func problem(
+        at location: FabricProblem.Location, start: Int64, correction: RateCorrection?, isStated: Bool
+    ) -> FabricProblem {
+        let counter: String = isStated ? "DDoS detection, which ignores its label," : "Weir"
         let share = sampled / counted
         let direction = kind == .input ? "input" : "output"
         let corrected: String? = correction.map {
-            "it reports a sampling rate of 1 in \($0.reportedRate), so Weir counts them with 1 in \($0.trueRate)"
+            "it reports a sampling rate of 1 in \($0.reportedRate), so \(counter) counts them with 1 in \($0.trueRate)"
         }
         let cause =
             share > 1

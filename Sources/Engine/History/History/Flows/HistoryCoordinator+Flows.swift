@@ -12,6 +12,7 @@ extension HistoryCoordinator {
     package func flows(_ query: HistoryFlowsQuery) async throws -> HistoryFlows {
         let query: HistoryFlowsQuery = addingRateCorrections(to: query)
         var result: HistoryFlows = try await flowsAsSampled(query)
+        try await allowForCorrectedRates(in: &result, query)
         try await allowForSuspectedRates(in: &result, query)
         return result
     }

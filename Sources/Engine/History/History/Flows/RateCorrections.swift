@@ -3,6 +3,7 @@
 package import AgentRecords
 package import Bytes
 package import QueryScope
+internal import Labels
 internal import SFlow
 internal import Synchronization
 internal import Vectors
@@ -18,9 +19,14 @@ package final class KnownRateCorrections: Sendable {
         lists.withLock { $0 = (decided, suspected) }
     }
 
-    /// The lowest reported rate of each agent that has ever been found too high.
+    /// Whether any correction has no end yet.
+    package var hasActive: Bool { lists.withLock { $0.decided }.contains { $0.interval.upperBound == Int64.max } }
+
+    /// The lowest reported rate of each agent that the counters have ever shown to be too high.
     package var lowestWrongRates: [IPAddress: UInt32] {
-        let wrong: [RateCorrection] = lists.withLock { $0.decided }.filter { $0.trueRate < $0.reportedRate }
+        let wrong: [RateCorrection] = lists.withLock { $0.decided }.filter {
+            !$0.isStated && $0.trueRate < $0.reportedRate
+        }
         return Dictionary(wrong.map { ($0.port.agent, $0.reportedRate) }, uniquingKeysWith: min)
     }
 
@@ -47,6 +53,36 @@ extension HistoryCoordinator {
         var corrected: HistoryFlowsQuery = query
         corrected.rateCorrections = rateCorrections.select(at: query.agents, during: query.interval).decided
         return corrected
+    }
+
+    /// Widens the ranges by the error of the corrected rates, for the part of each total that their ports have counted.
+    func allowForCorrectedRates(in result: inout HistoryFlows, _ query: HistoryFlowsQuery) async throws {
+        // The callers of shared scans use no ranges.
+        guard result.range != nil, query.handle == nil else { return }
+        let all: [RateCorrection] = query.rateCorrections ?? []
+        let estimates: [RateCorrection] = all.filter { $0.error > 0 && query.agents.mayInclude($0.port.agent) }
+        let times: Intervals = Intervals(union: estimates.map(\.interval)).clamped(to: query.interval)
+        guard let error = estimates.map(\.error).max(), let interval = times.bounds else { return }
+        let ports: [IPAddress: PortSet] = Dictionary(grouping: estimates, by: \.port.agent)
+            .mapValues { PortSet($0.map(\.port.ifIndex)) }
+        var affected: HistoryFlowsQuery = query
+        affected.agents = query.agents.restricted(to: PortRestriction(ports: ports))
+        affected.interval = interval
+        affected.refreshableWithDefinitions = nil
+        affected.unsampled = nil
+        affected.step = nil
+        let part: HistoryFlows = try await flowsAsSampled(affected)
+        func widened(_ range: ClosedRange<Double>?, for amount: Double) -> ClosedRange<Double>? {
+            guard let range else { return nil }
+            let margin: Double = error * abs(amount)
+            return max(min(0, range.lowerBound), range.lowerBound - margin)...range.upperBound + margin
+        }
+        result.range = widened(result.range, for: part.flows.reduce(part.other?.total ?? 0) { $0 + $1.total })
+        let totals = Dictionary(part.flows.map { ($0.packedKey, $0.total) }, uniquingKeysWith: +)
+        let unlistedMax: Double = part.flows.count < query.count ? 0 : part.flows.last?.total ?? 0
+        for (index, flow) in result.flows.enumerated() {
+            result.flows[index].range = widened(flow.range, for: min(flow.total, totals[flow.packedKey] ?? unlistedMax))
+        }
     }
 
     /// Lowers the ranges to the totals that the counters show at ports with a suspected rate.
@@ -94,9 +130,11 @@ struct RateCorrectionTable {
         return found.contains { !$0.isEmpty } ? found : nil
     }
 
+    subscript(agent: IPAddress) -> [RateCorrection] { byAgent[agent] ?? [] }
+
     func affects(_ datagrams: SelectedDatagrams) -> Bool { corrections(of: datagrams) != nil }
 
-    /// Does nothing to hits without their sources, and to the rows of summaries, which have no sampling rate.
+    /// Does nothing to hits without their sources, and to the rows of summaries: see ``SummaryCorrection``.
     func apply(to batch: inout HitBatch) {
         guard batch.sources.indices.count == batch.count, batch.summaries.isEmpty,
             let corrections = corrections(of: batch.datagrams)

@@ -115,6 +115,8 @@ package final class SummaryFrame {
     /// See ``SummaryTable``.
     package private(set) var threshold = 0.0
     private(set) var oneIn = 1
+    /// The resolution of ``SummaryRow/active``.
+    var sliceLength: Int64 { StoredRow.sliceLength(of: period) }
 
     private let reader = ColumnReader()
     private var table = Buffer()
@@ -141,7 +143,7 @@ package final class SummaryFrame {
     @inline(always)
     package func forEachRow(_ body: (SummaryRow, _ sample: RawSpan, _ agent: IPAddress) -> Void) throws {
         let period = period
-        let sliceLength = StoredRow.sliceLength(of: period)
+        let sliceLength = sliceLength
         func time(ofSlice slice: UInt32) -> Int64 {
             period.lowerBound + min(Int64(slice), StoredRow.sliceCount) * sliceLength
         }

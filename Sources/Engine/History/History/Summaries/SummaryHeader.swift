@@ -12,6 +12,8 @@ package enum SummaryHeader {
     static let recordOffset = 60
     private static let packetOffset = 76
     private static let dataSourceOffset = 12
+    /// The sample pool, which no key reads, has the rounded sampling rate.
+    private static let roundedRateOffset = 24
     private static let inputOffset = 32
 
     /// Every length field gets this value, which exceeds all headers.
@@ -68,6 +70,15 @@ package enum SummaryHeader {
         return ephemeralPort(of: packet, at: clientPortOffset(in: packet, portsOffset: layout.portsOffset))
     }
 
+    /// Four bits separate a wrong sampling rate from its correction, and a rate that drifts still has few rows.
+    static func rounded(rate: UInt32) -> UInt32 {
+        let shift: Int = max(0, UInt32.bitWidth - rate.leadingZeroBitCount - 4)
+        return (rate >> shift) << shift
+    }
+
+    /// That with which a row's samples were recorded; 0 in the summaries of release 0.7.
+    static func roundedRate(of reduced: RawSpan) -> UInt32 { (try? reduced.uint32(at: roundedRateOffset)) ?? 0 }
+
     /// Writes the fields that precede the packet.
     private static func finish(_ sample: CompactSample, headerProtocol: UInt32, in output: inout Buffer) {
         let length = output.count - packetOffset
@@ -78,6 +89,7 @@ package enum SummaryHeader {
         put(sample.sourceClass, at: dataSourceOffset)
         put(sample.sourceIndex, at: dataSourceOffset + 4)
         put(1, at: dataSourceOffset + 8)  // sampling rate
+        put(rounded(rate: sample.scale), at: roundedRateOffset)
         put(UInt32(sample.inputFormat), at: inputOffset)
         put(sample.input, at: inputOffset + 4)
         put(UInt32(sample.outputFormat), at: inputOffset + 8)

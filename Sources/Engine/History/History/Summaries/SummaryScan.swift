@@ -4,6 +4,7 @@
 // Queries by source leave out the variance of the draws that preserved the source's total. For destinations and large
 // conversations, `error` is too high. `samples` is the number of independent samples that would be as precise.
 
+internal import AgentRecords
 internal import Bytes
 internal import FlowLanguage
 internal import PacketCounting
@@ -66,6 +67,8 @@ final class SummaryScan: HitConsumer {
     private var agents: ScannedAgents
     /// The rows that await evaluation, by their labels. They have the same `coverage`.
     private var waiting: [SummaryRow] = []
+    /// By the labels of those rows whose agent has a wrong sampling rate.
+    private var waitingCorrections: [Int: SummaryCorrection] = [:]
     /// The times of the clock that the current rows represent, and those of them that the query counts.
     private var coverage = (all: Intervals(), counted: Intervals())
     private var share = 1.0
@@ -127,11 +130,14 @@ final class SummaryScan: HitConsumer {
         var address: IPAddress?
         var agent: ScannedAgent?
         var begun: ScannedAgent?
+        var corrections: [RateCorrection] = []
+        let sliceLength: Int64 = frame.sliceLength
         defer { flush(&evaluator) }
         try frame.forEachRow { row, sample, rowAgent in
             if rowAgent != address {
                 address = rowAgent
                 agent = select(rowAgent, summarized: summarized, wanted: wanted, offset: offset, &evaluator)
+                corrections = counter.rateCorrections[rowAgent].filter { $0.interval.overlaps(period) }
             }
             let arrival = row.arrival - offset
             guard let named = agent?.at(arrival), counter.includes(named.identity) else { return }
@@ -145,6 +151,10 @@ final class SummaryScan: HitConsumer {
             // The entire row counts for the owner at the time of one sample.
             if usesWorkloads, changesOwner(sample, at: arrival, in: period) { row.quantum += row.bytes }
             guard share == 1 || cut(&row, offset: offset) else { return }
+            if !corrections.isEmpty {
+                waitingCorrections[waiting.count] = SummaryCorrection(
+                    corrections, row, sample: sample, sliceLength: sliceLength, offset: offset)
+            }
             waiting.append(row)
             let (isEgress, label) = (row.flags.contains(.isInferredEgress), waiting.count - 1)
             guard !highServicePorts.isEmpty, highServicePorts.contains(row.ephemeralPort) else {
@@ -200,6 +210,7 @@ final class SummaryScan: HitConsumer {
         collector.flush()
         counter.series?.spreadRows(over: coverage.counted)
         waiting.removeAll(keepingCapacity: true)
+        waitingCorrections = [:]
     }
 
     private func changesOwner(_ sample: RawSpan, at arrival: Int64, in period: Range<Int64>) -> Bool {
@@ -222,7 +233,12 @@ final class SummaryScan: HitConsumer {
     func begin(_ datagram: ScannedDatagram) { collector.begin(datagram) }
 
     func consume(_ hit: SampleHit, key: RawSpan, label: Int) {
-        let row = waiting[label]
+        var row = waiting[label]
+        if !waitingCorrections.isEmpty, let factor = waitingCorrections[label]?.factor(of: hit) {
+            row.quantum = (row.quantum + factor.variance * row.bytes) * factor.value
+            row.bytes *= factor.value
+            row.frames *= factor.value
+        }
         var hit = hit
         if let bytesFactor, !row.flags.contains(.isVerbatim) {
             hit.operand.number = row.bytes * bytesFactor
