@@ -72,6 +72,9 @@ struct KeyTests {
         ("no_buffer_space", "SOCKET_RCVBUFF", "", true), ("no_buffer_space", "FULL_RING", "tun_net_xmit", false),
         ("unknown_l4", "", "udp_queue_rcv_one_skb+0x3a/0x500", true), ("acl", "NETFILTER_DROP", "nf_hook_slow", false),
         ("dst_host_unknown", "OTHERHOST", "", true), ("dst_host_unknown", "", "", false),
+        ("unknown", "", "udp_tunnel_xmit_skb+0x11/0x180", false), ("unknown", "", "udp_tunnel6_xmit_skb", false),
+        ("unknown", "", "__udp_gso_segment", false), ("unknown", "", "__udp4_lib_rcv", true),
+        ("unknown", "UDP_TUNNEL_XMIT", "", false), ("unknown", "UDP_CSUM", "", true),
     ])
     func hostDrops(reason: String, linuxReason: String, function: String, isOfHost: Bool) throws {
         var sample = Sample((Tag(0, 1042), xdr(linuxReason)), (Tag(0, 1038), xdr(function)))

@@ -23,23 +23,27 @@ extension SampleFacts {
     /// Older kernels report no reason, but only the function that has freed the packet.
     private static let functionPrefixes: [[UInt8]] =
         ["tcp_", "udp_", "udpv6_", "__udp", "raw_", "rawv6_", "sk_stream_", "unix_"].map { Array($0.utf8) }
+    /// These are named after a transport protocol, but encapsulate or segment packets that the machine forwards.
+    private static let forwardingPrefixes: [[UInt8]] =
+        ["UDP_TUNNEL", "udp_tunnel", "udp_gro_", "__udp_gso_", "tcp_gro_", "tcp_gso_"].map { Array($0.utf8) }
 
     /// Missing unless the sample is a drop notification.
     @inline(never)
     func readIsHostDrop(_ datagram: RawSpan, _ text: inout FixedBytes) -> Value {
         guard kind == .notification else { return .null }
         if Self.hostReasons.contains(reason) { return .boolean(true) }
-        if begins(Self.linuxReason, withAnyOf: Self.linuxReasonPrefixes, datagram, &text) { return .boolean(true) }
-        return .boolean(begins(Self.function, withAnyOf: Self.functionPrefixes, datagram, &text))
+        if isOfHost(Self.linuxReason, by: Self.linuxReasonPrefixes, datagram, &text) { return .boolean(true) }
+        return .boolean(isOfHost(Self.function, by: Self.functionPrefixes, datagram, &text))
     }
 
-    private func begins(
-        _ field: RecordField, withAnyOf prefixes: [[UInt8]], _ datagram: RawSpan, _ text: inout FixedBytes
+    private func isOfHost(
+        _ field: RecordField, by prefixes: [[UInt8]], _ datagram: RawSpan, _ text: inout FixedBytes
     ) -> Bool {
         let start: Int = text.count
         let value: Value = read(field, occurrence: 0, datagram, &text)
         let bytes: [UInt8] = value.kind == .text ? value.textRange.map { text[$0] } : []
         text.truncate(to: start)
+        if Self.forwardingPrefixes.contains(where: { bytes.starts(with: $0) }) { return false }
         return prefixes.contains { bytes.starts(with: $0) }
     }
 }
