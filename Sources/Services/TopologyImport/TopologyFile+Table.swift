@@ -10,8 +10,12 @@ extension TopologyFile {
         for delimiter in ",;\t|".utf8 {
             var reader = CSVReader(text, delimiter: delimiter)
             for _ in 0..<TopologyFile.headerRowsMax {
-                guard let header = try? reader.next()?.cells else { break }
-                if let columns = CableColumns(header) { return try readRows(&reader, columns, header: header) }
+                guard let (line, header) = try? reader.next() else { break }
+                guard let columns = CableColumns(header) else { continue }
+                if let name = CableColumns.duplicate(in: header) {
+                    throw ImportError(line: line, "duplicate column '\(name.prefix(64))'; rename or delete one of them")
+                }
+                return try readRows(&reader, columns, header: header)
             }
         }
         let hasIDs = text.prefix(1000).firstRange(of: Array("termination_a_id".utf8)) != nil
@@ -82,8 +86,18 @@ private struct CableColumns {
     private static let nodeWords = ["node", "device", "devicename", "switch", "host", "hostname", "parent", ""]
     private static let portWords = ["port", "portname", "interface", "intf", "termination", "name"]
 
+    private static func name(ofTitle title: String) -> String {
+        title.lowercased().filter { $0.isLetter || $0.isNumber }
+    }
+
+    /// The first title that repeats the name of an earlier column. Columns without a name are not read.
+    static func duplicate(in header: [String]) -> String? {
+        var names: Set<String> = []
+        return header.filter { !name(ofTitle: $0).isEmpty }.first { !names.insert(name(ofTitle: $0)).inserted }
+    }
+
     init?(_ header: [String]) {
-        let names = header.map { String($0.lowercased().filter { $0.isLetter || $0.isNumber }) }
+        let names: [String] = header.map(CableColumns.name(ofTitle:))
         func column(_ side: String, _ words: [String]) -> Int? {
             words.lazy.compactMap { word in names.firstIndex { !$0.isEmpty && ($0 == side + word || $0 == word + side) }
             }.first

@@ -45,6 +45,8 @@ private let malformed: [(text: String, error: String)] = [
     (Files.csv + "leaf2,swp49,spine1,\n", "line 4: each end"),
     (Files.csv + "leaf2,\"swp49\n", "line 4: a quotation mark"),
     (Files.csv + "a,1,b,2,3\n", "line 4: more cells"),
+    ("node1,port1,node2,port2,port2\na,1,b,2,3\n", "line 1: duplicate column 'port2'"),
+    ("Cables\nnode1;port1;;;node2;port2;Node 1\na;1;;;b;2;c\n", "line 2: duplicate column 'Node 1'"),
     (Files.csv + "a,1,b,\(String(repeating: "x", count: 256))\n", "is too long"),
     ("a,b,c,d\n", "line 1: expected DOT"),
     ("", "line 1: expected DOT"),
