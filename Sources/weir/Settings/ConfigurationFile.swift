@@ -70,10 +70,13 @@ struct ConfigurationFile {
 
     /// Whether the comment may be the value, as in `color = #f00`, or the end of a secret, whose loss nothing would show.
     private func mayBelong(_ comment: String, to value: String, of name: String) -> Bool {
-        guard let first = comment.unicodeScalars.first, !first.properties.isWhitespace else { return false }
+        guard let first = comment.unicodeScalars.first else { return false }
+        if first.properties.isWhitespace { return false }
         if value.isEmpty { return true }
         guard case .setting(let setting, _) = SettingsTable.weir.match(name) else { return false }
-        return setting.isSecret(value) && unquoted(value) == value
+        let isQuoted: Bool = unquoted(value) != value
+        if isQuoted { return false }
+        return setting.isSecret(value)
     }
 
     /// - Parameter text: what follows the `=`.
@@ -87,10 +90,15 @@ struct ConfigurationFile {
         while index < scalars.endIndex {
             let scalar: Unicode.Scalar = scalars[index]
             let rest: Substring.UnicodeScalarView = scalars[scalars.index(after: index)...]
-            if scalar == "#", followsBlank { return (trimmed(String(scalars[..<index])), String(rest)) }
-            if beginsPart, scalar == "\"" || scalar == "'" { index = rest.firstIndex(of: scalar) ?? index }
+            switch scalar {
+            case "#" where followsBlank: return (trimmed(String(scalars[..<index])), String(rest))
+            case "\"", "'":
+                let closingMark: String.Index? = beginsPart ? rest.firstIndex(of: scalar) : nil
+                if let closingMark { index = closingMark }
+            default: break
+            }
             followsBlank = scalar.properties.isWhitespace
-            beginsPart = scalar == "," || beginsPart && followsBlank
+            if !followsBlank { beginsPart = scalar == "," }
             index = scalars.index(after: index)
         }
         return (trimmed(text), "")

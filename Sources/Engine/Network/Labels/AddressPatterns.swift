@@ -12,11 +12,10 @@ package struct AddressPatterns: Hashable, Sendable {
     /// - Parameter texts: those that are neither an IPv6 address nor a pattern for one are left out.
     package init(_ texts: [String]) {
         for written in texts where written.utf8.contains(UInt8(ascii: ":")) {
-            let isBracketed: Bool = written.hasPrefix("[") && written.hasSuffix("]")
-            let text: String = isBracketed ? String(written.dropFirst().dropLast()) : written
+            let text: String = Self.withoutBrackets(written)
             if let address = IPAddress(text) {
                 addresses.formUnion([address.description, address.unmapped.description])
-            } else if text.contains("*"), text.allSatisfy({ $0.isHexDigit || $0 == ":" || $0 == "*" }) {
+            } else if Self.isPattern(text) {
                 patterns.append(Self.normalized(text))
             }
         }
@@ -27,18 +26,32 @@ package struct AddressPatterns: Hashable, Sendable {
     /// - Parameter text: any value. Only an address can match.
     package func matches(_ text: String) -> Bool {
         if addresses.contains(text) { return true }
-        guard !patterns.isEmpty, let address = IPAddress(text), address.isIPv6 else { return false }
+        if patterns.isEmpty { return false }
+        guard let address = IPAddress(text) else { return false }
+        guard address.isIPv6 else { return false }
         // `2001:db8::*` needs the compressed notation, and `2001:db8:0:0:*` the other.
         let notations: [[UInt8]] = [Array(address.description.utf8), Self.uncompressed(address)]
         return patterns.contains { pattern in notations.contains { Wildcards.pattern(pattern, matches: $0) } }
     }
 
+    private static func withoutBrackets(_ text: String) -> String {
+        guard text.hasPrefix("["), text.hasSuffix("]") else { return text }
+        return String(text.dropFirst().dropLast())
+    }
+
+    private static func isPattern(_ text: String) -> Bool {
+        guard text.contains("*") else { return false }
+        return text.allSatisfy { $0.isHexDigit || ":*".contains($0) }
+    }
+
     private static func normalized(_ pattern: String) -> [UInt8] {
-        let groups: [String] = pattern.uppercased().split(separator: ":", omittingEmptySubsequences: false).map {
-            group in
-            UInt16(group, radix: 16).map(hexadecimal) ?? String(group)
-        }
-        return Array(groups.joined(separator: ":").utf8)
+        let groups: [Substring] = pattern.uppercased().split(separator: ":", omittingEmptySubsequences: false)
+        return Array(groups.map(withoutLeadingZeros).joined(separator: ":").utf8)
+    }
+
+    private static func withoutLeadingZeros(_ group: Substring) -> String {
+        guard let number = UInt16(group, radix: 16) else { return String(group) }
+        return hexadecimal(number)
     }
 
     private static func uncompressed(_ address: IPAddress) -> [UInt8] {
