@@ -83,7 +83,9 @@ struct FlowRoutes: Sendable {
                     "filter", "A flow key with its components joined by the definition's `fs`; empty components match anything.",
                     example: "10.0.0.1,"),
                 Route.Parameter(
-                    "error", "true adds `error`, the relative half-width of the rate's 95 % confidence interval. Needs the history.",
+                    "error",
+                    "true adds `error`, the relative half-width of the 95 % confidence interval of a rate or a percentile; null if "
+                        + "the samples do not support it. Needs the history.",
                     example: "false"),
             ],
             answer: .json(schema: #"{"type":"array","items":{"type":"object"}}"#),
@@ -128,10 +130,17 @@ struct FlowRoutes: Sendable {
         async throws -> [Double?]
     {
         guard let definition = traffic.definitions().flows[query.flow] else { return flows.map { _ in nil } }
-        let isMean = query.mode == .avg && !definition.isFabricWide
-        let rates = flows.map { (key: $0.key, rate: $0.value * (isMean ? Double($0.tally.count) : 1)) }
         // Gaps in the history do not make the live result partial.
         let history = reader.ignoringGaps.withCurrentFacts.history
+        if case .percentile = try CompiledFlow(definition, environment: FlowEnvironment(seed: 0)).valueFunction {
+            // A sum or a mean of several data sources' values is no percentile.
+            let places = flows.map { (key: $0.key, place: $0.tally.best?.value == $0.value ? $0.tally.best?.place : nil) }
+            return try await readingHistory {
+                try await history.errors(ofPercentiles: places, definition, agents: query.agents, at: instant.nanoseconds)
+            }
+        }
+        let isMean = query.mode == .avg && !definition.isFabricWide
+        let rates = flows.map { (key: $0.key, rate: $0.value * (isMean ? Double($0.tally.count) : 1)) }
         return try await readingHistory { try await history.errors(of: rates, definition, agents: query.agents, at: instant.nanoseconds) }
     }
 

@@ -7,7 +7,8 @@ extension FlowDefinition {
     package static func rate(underFunction value: String) -> String? {
         let words = value.split { ":[] ".contains($0) }
         guard words.count == 2, !["rate", "count"].contains(words[0]) else { return nil }
-        return ["bps", "Bps"].first { $0 == words[1] }
+        // A count is 1 for each sample, so only its rate has a distribution.
+        return ["bps", "Bps", "frames", "fps", "requests"].first { $0 == words[1] }
     }
 
     /// The problem with the first such value.
@@ -15,7 +16,7 @@ extension FlowDefinition {
         guard let text = ([value] + values).first(where: { Self.rate(underFunction: $0) != nil }) else { return nil }
         return DefinitionError(
             .badValue, at: text == value ? "value" : "values",
-            "\(text) describes the sizes of single packets; for a statistic of the rate, query /history/flows or /history/usage"
+            "\(text) describes single packets; for a statistic of the rate, query /history/flows or /history/usage"
         )
     }
 }

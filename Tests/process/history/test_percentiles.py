@@ -1,6 +1,7 @@
 """A percentile is given only where the samples support it, and its error includes the true value."""
 
 import csv
+import json
 import pathlib
 import random
 
@@ -51,6 +52,9 @@ def test_percentiles_need_samples(directory: pathlib.Path) -> None:
                 check("and bounded", flow["upperBound"] > RATES[key] * SAMPLE_BITS, flow)
         equal("shorter steps have too few samples", flows("p95:bps", 1)[STEADY]["total"], None)
         check("a mean has only its error", flows("avg:bps")[SPARSE]["error"] > 0.25)
+        for value in "p95:frames", "max:fps":
+            steady = flows(value)[STEADY]
+            check(f"{value} is a rate", abs(steady["total"] - 40_000) <= steady["error"] * steady["total"], steady)
 
         for layout in "series", "rows":
             response = server.get(f"/history/flows/ALL/csv?{common}&value=p95:bps&step=10s&layout={layout}")
@@ -78,3 +82,25 @@ def test_flows_rank_by_their_statistic(directory: pathlib.Path) -> None:
             found = [(flow["key"], flow["total"]) for flow in response.json["flows"]]
             equal(value, found, [(source, samples * SAMPLE_BITS)])
             check("needs no warning", "selected_by_volume" not in str(response.headers))
+
+
+def test_live_and_unsampled_percentiles(directory: pathlib.Path) -> None:
+    """The first source has 400 samples, the second 5, and the third has 5 packets, which are all sampled."""
+    rates = [(1, 1000)] * 400 + [(2, 1000)] * 5 + [(3, 1)] * 5
+    samples = [
+        packet(number + 1, source, rate=rate, frame_bytes=100 + number % 100, at=source)
+        for number, (source, rate) in enumerate(rates)
+    ]
+    datagrams = [datagram("10.9.0.1", 1 + first // 10, *samples[first : first + 10]) for first in range(0, 410, 10)]
+    definitions = directory / "flows.json"
+    definitions.write_text(json.dumps({"flows": {"tail": {"keys": "ipsource", "value": "p95:bytes", "t": 60}}}))
+    recorded = capture(directory / "a.pcap", [(1, "10.9.0.1", one) for one in datagrams])
+    with replayed(recorded, "--define", definitions) as server:
+        live = {flow["key"]: flow["error"] for flow in server.json("/activeflows/ALL/tail/json?error=true")}
+        check("many samples have a small error", 0 < live[STEADY] < 0.03, live)
+        equal("few have an unknown one, and all packets have none", (live[SPARSE], live[RARE]), (None, 0))
+
+        path = f"/history/flows/ALL/json?keys=ipsource&aggMode=sum&from={START}"
+        past = {flow["key"]: flow for flow in server.json(f"{path}&value=p95:bytes")["flows"]}
+        equal("the history has the same errors", {key: flow["error"] for key, flow in past.items()}, live)
+        equal("and the exact percentile of all packets", (past[SPARSE]["total"], past[RARE]["total"]), (None, 109))

@@ -21,6 +21,9 @@ package struct ValueHistogram: Equatable, Sendable {
 
     package var byteCount: Int { 10 * buckets.count }
 
+    /// The sum of the weights.
+    package var packetCount: UInt64 { total }
+
     /// - Parameter weight: the number of packets that the value represents.
     package mutating func add(_ value: Double, weight: UInt64) {
         guard !value.isNaN, weight > 0 else { return }

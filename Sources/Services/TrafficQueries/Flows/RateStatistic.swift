@@ -10,7 +10,7 @@ internal import Glibc
 package import History
 
 package struct RateStatistic {
-    /// `bps` or `Bps`.
+    /// Such as `bps` or `frames`.
     package let rate: String
     private let function: ValueFunction
 

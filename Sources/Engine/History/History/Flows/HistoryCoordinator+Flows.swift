@@ -97,7 +97,8 @@ struct FlowQueryRun {
         // A point of `count:` may take 8 kB, and one of a percentile 20 kB.
         try steps.check(
             seriesCount: query.count,
-            pointsMax: function == .count ? 10_000 : function.isPercentile ? 5_000 : Steps.pointsMax)
+            pointsMax: function == .count ? 10_000 : function.isPercentile ? Steps.percentilePointsMax : Steps.pointsMax
+        )
         // Sums and means of functions would mean nothing: these modes apply the function to the samples of all data
         // sources.
         mode = function != .rate && [.avg, .edge, .direction].contains(query.mode) ? .sum : query.mode

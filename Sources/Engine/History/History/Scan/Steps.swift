@@ -11,6 +11,7 @@ package struct Steps: Sendable {
     static let countMax = 10_000
     /// Limit for all series of a query together.
     static let pointsMax = 250_000
+    static let percentilePointsMax = 5_000
 
     package var count: Int { Int((Int64(interval.count) - 1) / length) + 1 }
 

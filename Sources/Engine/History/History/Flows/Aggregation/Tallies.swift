@@ -238,14 +238,21 @@ struct Tallies: Sendable {
     /// False for a percentile with too few samples.
     func isSupported(_ index: Int) -> Bool {
         guard case .percentile(let percentile) = function else { return true }
-        return percentile.confidenceBounds(sampleCount: items[index].samples) != nil
+        return confidenceBounds(of: percentile, at: index) != nil
+    }
+
+    private func confidenceBounds(of percentile: Percentile, at index: Int) -> [Percentile]? {
+        let count: Int = items[index].samples
+        // If every packet was sampled, nothing is estimated.
+        if count > 0, histograms[index].packetCount == UInt64(count) { return [percentile] }
+        return percentile.confidenceBounds(sampleCount: count)
     }
 
     /// The larger side of a percentile's 95 % confidence interval, relative to it and to three decimal places.
     func errorOfPercentile(_ index: Int) -> Double? {
         guard case .percentile(let percentile) = function else { return nil }
         let value: Double = value(index)
-        let bounds: [Percentile] = percentile.confidenceBounds(sampleCount: items[index].samples) ?? []
+        let bounds: [Percentile] = confidenceBounds(of: percentile, at: index) ?? []
         let margins: [Double] = bounds.map { abs(histograms[index].value(at: $0) - value) }
         guard let margin = margins.max(), value != 0 else { return nil }
         return (1000 * margin / abs(value)).rounded(.up) / 1000
