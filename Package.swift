@@ -325,8 +325,9 @@ let package = Package(
             "Services/ClusterLeadership",
             [
                 "ActiveDefinitions", "AgentRecords", "BGP", "BGPSpeaker", "Bytes", "Clocks", "ClusterRPC", "ClusterStore", "DataFiles",
-                "Datagrams", "Definitions", "EventLogs", "ExactStatistics", "History", "HistoryMessages", "JSON", "Membership",
-                "NetworkTopology", "Queries", "QueryScope", "ShardEngine", "Supervision", "Transport", "Wire", nioCore, logging,
+                "Datagrams", "Definitions", "EventLogs", "ExactStatistics", "FlowLanguage", "History", "HistoryMessages", "JSON",
+                "Membership", "NetworkTopology", "Queries", "QueryScope", "ShardEngine", "Supervision", "Transport", "Wire", nioCore,
+                logging,
             ], common + requests),
         module(
             "Services/AlertService",

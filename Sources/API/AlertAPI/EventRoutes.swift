@@ -45,14 +45,16 @@ package struct EventRoutes: Sendable {
     static let paths: Set = [eventsPath, flowsPath]
 
     private static let problems: [Int: String] = [
-        400: "a parameter is not a number", 410: "entries after the given ID were discarded; continue with -1",
+        400: "a parameter is not a number",
+        410: "entries after the given ID were discarded or lost; continue with the ID in the header Weir-Continue-ID",
     ]
 
     private static let contract =
         """
-        Newest first. A client that passes the last ID it has seen receives every numbered entry, or status 410 if some that it selects \
-        were discarded before it read them. The ID -1 never fails, and begins at the older retained entries. IDs start at 0, \
-        increase by one and reset when the server restarts; an ID larger than the newest is treated as -1. In a cluster, IDs continue \
+        Newest first. A client that passes the last ID it has seen receives every entry, or status 410 if some that it selects \
+        were discarded before it read them, or may have been lost before they got an ID. It then continues with the ID in the header \
+        `Weir-Continue-ID`. The ID -1 never fails, and begins at the older retained entries or after the last loss. IDs start at 0, \
+        increase by one for each entry or loss, and reset when the server restarts; an ID larger than the newest is treated as -1. In a cluster, IDs continue \
         after a leader failover, with a gap if the new leader missed entries, and are never reused. If there is nothing newer, the \
         request waits (long polling) and returns an empty array when `timeout` expires.
         """
@@ -107,9 +109,11 @@ package struct EventRoutes: Sendable {
 
     /// True without a key or without `wanted` ones, whose addresses may have any notation.
     private func hasKey(_ key: String?, ofFlow flow: String, among wanted: [String]) -> Bool {
-        guard let key, !wanted.isEmpty else { return true }
+        guard let key else { return true }
+        if wanted.isEmpty { return true }
+        if wanted.contains(key) { return true }
         let separator: String = traffic.definitions().flows[flow]?.fs ?? ","
-        return wanted.contains { $0 == key || KeyPattern.shown($0, separatedBy: separator) == key }
+        return wanted.contains { KeyPattern.shown($0, separatedBy: separator) == key }
     }
 
     private var triggered: Route {

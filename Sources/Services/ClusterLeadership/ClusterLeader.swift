@@ -9,7 +9,6 @@ internal import Definitions
 internal import Logging
 internal import Membership
 internal import NIOCore
-internal import ShardEngine
 internal import Synchronization
 internal import Transport
 internal import Wire
@@ -35,8 +34,7 @@ package actor ClusterLeader {
     private var acting = ActingSessions()
     private let reviews = ChangeSignal()
     private var clocks = IngestClocks()
-    /// The last report accepted from each worker process, by its incarnation.
-    private var reportsTaken: [UInt64: UInt64] = [:]
+    private var reports: WorkerReports
     /// The stored map, while a coordinator that has just started waits for its workers: until they join, they refuse its queries.
     private var withheldMap: (map: ShardMap, until: ContinuousClock.Instant)?
     private var isWriting = false, isDrawingID = false
@@ -78,6 +76,7 @@ package actor ClusterLeader {
         self.name = name
         self.terms = terms
         self.sequencer = sequencer
+        reports = WorkerReports(sequencer, logger: logger)
         self.view = view
         self.logger = logger
         self.onDemo = onDemo
@@ -145,6 +144,7 @@ package actor ClusterLeader {
         }
         sessions[join.name]?.end()
         sessions[join.name] = session
+        reports.noteJoin(join)
         logger.notice(
             "Member joined", metadata: ["name": "\(join.name)", "role": "\(join.role.name)", "from": "\(stream.remoteAddress ?? "?")"])
         greet(session)
@@ -201,8 +201,7 @@ package actor ClusterLeader {
             if !isRoutine { await review() }
         case .outbox(let number, let message):
             guard acting.acceptsReport(on: session, isActing: view.mandate.isActing) else { break }
-            guard let outbox = counted(number, message, of: join) else { return false }
-            sequencer.add(outbox) { session.send(.taken(number: number)) }
+            return reports.add(message, number: number, of: join, in: membership) { session.send(.taken(number: number)) }
         }
         return true
     }
@@ -210,20 +209,6 @@ package actor ClusterLeader {
     /// Whether the clock used for answers must follow this time. Captures do not count while there are live sources.
     private func isNews(_ time: SourceTime) -> Bool {
         time.isCapture ? !membership.hasLiveSource(now: monotonicNow) : view.clock.isCapture
-    }
-
-    /// The part of a report that counts; nil when the report is malformed.
-    private func counted(_ number: UInt64, _ message: EncodedMessage, of join: Join) -> Outbox? {
-        guard number > reportsTaken[join.incarnation] ?? 0 else { return Outbox() }
-        reportsTaken[join.incarnation] = number
-        guard let outbox = try? message.decode(Outbox.self) else { return nil }
-        if membership.mayReport(join.name) { return outbox }
-        // Its events are stale by now, and count as lost unless a replica has reported them too. A replica also continues its flows.
-        logger.info(
-            "Discarded events and flow records from a worker that owns no shards",
-            metadata: ["name": "\(join.name)", "events": "\(outbox.events.count)", "flows": "\(outbox.flows.count)"])
-        let flowsLost = terms.replicas > 1 ? 0 : outbox.flowsLost &+ UInt64(outbox.flows.count)
-        return Outbox(eventsLost: outbox.eventsLost &+ UInt64(sequencer.unknownCount(of: outbox.events)), flowsLost: flowsLost)
     }
 
     // MARK: The map
@@ -243,7 +228,9 @@ package actor ClusterLeader {
         for session in sessions.values where session.role == .worker { session.sendSettled(settled) }
         for (name, order) in membership.dataPathOrders(now: monotonicNow) { sessions[name]?.sendDataPath(order) }
         for (name, member) in membership.members where membership.isReleased(member, now: monotonicNow) {
-            sessions[name]?.release()
+            guard let session = sessions[name] else { continue }
+            session.release()
+            reports.noteRelease(member.join)
         }
         resumeWaiting()
         reviews.notify()
@@ -268,9 +255,8 @@ package actor ClusterLeader {
 
     /// Drops the data kept for members that were removed.
     private func forgetGone() {
-        guard reportsTaken.count > membership.members.count || clocks.count > membership.members.count else { return }
-        let known = Set(membership.members.values.map(\.join.incarnation))
-        reportsTaken = reportsTaken.filter { known.contains($0.key) }
+        reports.forgetGone(membership)
+        guard clocks.count > membership.members.count else { return }
         clocks.retain { membership.members[$0] != nil }
     }
 
@@ -306,8 +292,10 @@ package actor ClusterLeader {
         } catch {
             return logWriteFailure("Failed to persist the shard map; shard ownership is unchanged", error.message)
         }
-        let isNews = membership.map.workers != next.workers
+        let previous = membership.map
+        let isNews = previous.workers != next.workers
         guard membership.adopt(next) else { return }
+        reports.noteLostShards(in: next, after: previous, isColdStart: identity.isColdStart)
         view.note(newest: next)
         // Most maps only bring shards to where they belong.
         logger.log(
@@ -340,7 +328,10 @@ package actor ClusterLeader {
     // MARK: Definitions
 
     /// Sets the initial definitions; each worker gets them when it joins.
-    func begin(with initial: WorkerDefinitions) { definitions = initial }
+    func begin(with initial: WorkerDefinitions) {
+        definitions = initial
+        reports.reported = initial.reported
+    }
 
     /// Sends definitions to all workers; returns when they are active on all that are alive.
     func spread(_ changed: WorkerDefinitions) async {
@@ -349,6 +340,7 @@ package actor ClusterLeader {
         guard !hasEnded else { return }
         let next = changed.following(definitions)
         definitions = next
+        reports.reported = next.reported
         for (name, session) in sessions where session.role == .worker {
             session.send(next.order(after: membership.members[name]?.heartbeat))
         }

@@ -1,4 +1,4 @@
-// The encoding of what a log has discarded, so that every coordinator reports the same gaps.
+// The encoding of what a log has discarded and lost, so that every coordinator reports the same gaps.
 
 package import EventLogs
 internal import QueryScope
@@ -10,6 +10,8 @@ extension DiscardedRecords: WireCodable {
         writer.write(bySubject.forgottenID)
         writer.write(byOrigin.byKey)
         writer.write(byOrigin.forgottenID)
+        writer.write(losses.map(\.id))
+        writer.write(losses.map(\.record))
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -18,5 +20,21 @@ extension DiscardedRecords: WireCodable {
         bySubject.forgottenID = try reader.value()
         byOrigin.byKey = try reader.value()
         byOrigin.forgottenID = try reader.value()
+        let ids: [Int64] = try reader.value()
+        let subjects: [LostSubjects] = try reader.value()
+        guard ids.count == subjects.count, ids.count <= Self.lossesMax else { throw reader.fault(.badValue) }
+        losses = zip(ids, subjects).map { Numbered(id: $0, record: $1) }
+    }
+}
+
+extension LostSubjects: WireCodable {
+    package func encode(into writer: inout WireWriter) {
+        let names: [String]? = if case .named(let names) = self { Array(names) } else { nil }
+        writer.write(names)
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        let names: [String]? = try reader.value()
+        self = names.map { .named(Set($0)) } ?? .unknown
     }
 }

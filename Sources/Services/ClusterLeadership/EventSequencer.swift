@@ -15,7 +15,7 @@ internal import Wire
 
 actor EventSequencer {
     private enum Item: Sendable {
-        case report(Outbox, taken: @Sendable () -> Void)
+        case report(Outbox, RecordLoss, taken: @Sendable () -> Void)
         /// The time of the sources, for the followers.
         case time(SourceTime, heard: @Sendable () -> Void)
         case follower(EventTail)
@@ -81,8 +81,12 @@ actor EventSequencer {
     nonisolated func unknownCount(of reported: [ThresholdEvent]) -> Int { events.fresh(Outbox(events: reported)).events.count }
 
     /// Queues a worker's report.
-    /// - Parameter taken: called when the report cannot be lost any more.
-    nonisolated func add(_ outbox: Outbox, taken: @escaping @Sendable () -> Void) { feed.yield(.report(outbox, taken: taken)) }
+    /// - Parameters:
+    ///   - loss: what clients are notified of after its records; by default what it counts as lost.
+    ///   - taken: called when the report cannot be lost any more.
+    nonisolated func add(_ outbox: Outbox, loss: RecordLoss? = nil, taken: @escaping @Sendable () -> Void) {
+        feed.yield(.report(outbox, loss ?? RecordLoss(countedIn: outbox), taken: taken))
+    }
 
     /// Continues after the numbers that earlier leaders may have used, if the store had no trace of them.
     nonisolated func noteEarlierLeaders() {
@@ -141,7 +145,9 @@ actor EventSequencer {
 
     private func handle(_ item: Item) async {
         switch item {
-        case .report(let outbox, let taken): if await publish(outbox) { taken() }
+        case .report(let outbox, let loss, let taken):
+            guard await publish(outbox), await publish(loss) else { return }
+            taken()
         case .time(let time, let heard):
             _ = await deliver(.time(time))
             heard()
@@ -168,6 +174,16 @@ actor EventSequencer {
         guard !fresh.isEmpty else { return true }
         guard await deliver(.records(events: events.events.nextID, flows: events.flows.nextID, fresh)) else { return false }
         events.append(fresh)
+        return true
+    }
+
+    private func publish(_ loss: RecordLoss) async -> Bool {
+        guard !loss.isEmpty else { return true }
+        if numbers.reserve(events: events.events.nextID + 1, flows: events.flows.nextID + 1) {
+            guard await keep() else { return false }
+        }
+        guard await deliver(.loss(events: events.events.nextID, flows: events.flows.nextID, loss)) else { return false }
+        events.append(loss)
         return true
     }
 
@@ -219,6 +235,11 @@ actor EventSequencer {
 
     /// The message that confirms the current generation after `message` was delivered.
     private func afterwards(_ message: EventTailMessage) -> EventTailMessage {
+        if case .loss(let event, let flow, let loss) = message {
+            let nextEvent: Int64 = loss.events == .nothing ? event : event + 1
+            let nextFlow: Int64 = loss.flows == .nothing ? flow : flow + 1
+            return .whole(events: nextEvent, flows: nextFlow, generation: numbers.generation)
+        }
         guard case .records(let event, let flow, let outbox) = message else { return whole }
         return .whole(
             events: event + Int64(outbox.events.count), flows: flow + Int64(outbox.flows.count(where: \.isLogged)),

@@ -24,6 +24,8 @@ enum EventTailMessage: WireCodable, Sendable {
     case time(SourceTime)
     /// What the leader has discarded before the records that follow `clear`.
     case discarded(events: DiscardedRecords, flows: DiscardedRecords)
+    /// A loss, which takes these numbers in the logs that it concerns.
+    case loss(events: Int64, flows: Int64, RecordLoss)
 
     func encode(into writer: inout WireWriter) {
         switch self {
@@ -45,6 +47,12 @@ enum EventTailMessage: WireCodable, Sendable {
             writer.write(byte: 5)
             writer.write(events)
             writer.write(flows)
+        case .loss(let events, let flows, let loss):
+            writer.write(byte: 6)
+            writer.write(events)
+            writer.write(flows)
+            writer.write(loss.events)
+            writer.write(loss.flows)
         }
     }
 
@@ -60,6 +68,9 @@ enum EventTailMessage: WireCodable, Sendable {
         case 3: self = .whole(events: try number(), flows: try number(), generation: try reader.value())
         case 4: self = .time(try reader.value())
         case 5: self = .discarded(events: try reader.value(), flows: try reader.value())
+        case 6:
+            let (events, flows) = (try number(), try number())
+            self = .loss(events: events, flows: flows, RecordLoss(events: try reader.value(), flows: try reader.value()))
         default: throw reader.fault(.badValue)
         }
     }
@@ -205,6 +216,9 @@ final class EventFollower: Sendable {
         case .discarded(let ofEvents, let ofFlows):
             incoming?.events.discarded = ofEvents
             incoming?.flows.discarded = ofFlows
+        case .loss(let event, let flow, let loss):
+            events.goOn(event: event, flow: flow)
+            events.append(loss)
         }
         return nil
     }

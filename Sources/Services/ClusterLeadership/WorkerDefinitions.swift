@@ -1,12 +1,17 @@
 // The definitions that the leader sends to its workers. The topology can have 100 MB, so a worker that has confirmed it
 // gets only its version.
 
+internal import Bytes
 internal import Definitions
+internal import EventLogs
+internal import FlowLanguage
 internal import Membership
 internal import NetworkTopology
 
 struct WorkerDefinitions: Sendable {
     let version: UInt64
+    /// The definitions for which shards create events and logged flow records.
+    let reported: RecordLoss
     private let complete: MemberOrder
     /// nil if there is no topology.
     private let withoutTopology: MemberOrder?
@@ -17,6 +22,10 @@ struct WorkerDefinitions: Sendable {
     init(_ sections: DefinitionSections) {
         let set = sections.set
         version = set.version
+        let inShards = set.thresholds.filter { $0.value.aggregation == nil }
+            .filter { set.flows[$0.value.metric]?.isFabricWide != true }
+        let logged = set.flows.filter { $0.value.log }
+        reported = RecordLoss(events: .named(Set(inShards.map(\.key))), flows: .named(Set(logged.map(\.key))))
         complete = .definitions(version: set.version, document: sections.workerDocument)
         withoutTopology =
             set.topology.isEmpty

@@ -24,6 +24,13 @@ package struct EventLog: EventSink {
 
     package func accept(_ outbox: Outbox, of shard: Int) {
         take(outbox.events, outbox.flows, eventsLost: outbox.eventsLost, flowsLost: outbox.flowsLost)
+        append(RecordLoss(countedIn: outbox))
+    }
+
+    /// Notifies the clients of a loss when they have read the records before it.
+    package func append(_ loss: RecordLoss) {
+        events.appendLoss(of: loss.events)
+        flows.appendLoss(of: loss.flows)
     }
 
     /// Numbers records, and passes on those for collectors.

@@ -14,7 +14,7 @@ package struct Numbered<Record: Sendable>: Sendable {
 extension Numbered: Equatable where Record: Equatable {}
 
 package struct NumberedRing<Record: LoggedRecord>: Sendable {
-    /// Numbers increase from the oldest record on, by one unless `nextID` was set meanwhile.
+    /// Numbers increase from the oldest record on, by one unless `nextID` was set or a loss has taken one.
     private var slots: [Numbered<Record>] = []
     /// The slots before this one are discarded. They are removed in batches, because that moves all others.
     private var oldest = 0
@@ -33,14 +33,27 @@ package struct NumberedRing<Record: LoggedRecord>: Sendable {
         slots.append(Numbered(id: nextID, record: record))
         nextID += 1
         byteCount += Self.size(of: record)
-        while count > 1, count > retention.countMax || byteCount > retention.bytesMax {
-            discarded.add(slots[oldest])
-            byteCount -= Self.size(of: slots[oldest].record)
-            oldest += 1
-        }
+        while exceedsRetention { discardOldest() }
         guard oldest > count / 16 else { return }
         slots.removeFirst(oldest)
         oldest = 0
+    }
+
+    private var exceedsRetention: Bool {
+        guard count > 1 else { return false }
+        if count > retention.countMax { return true }
+        return byteCount > retention.bytesMax
+    }
+
+    private mutating func discardOldest() {
+        discarded.add(slots[oldest])
+        byteCount -= Self.size(of: slots[oldest].record)
+        oldest += 1
+    }
+
+    package mutating func appendLoss(of subjects: LostSubjects) {
+        discarded.add(loss: Numbered(id: nextID, record: subjects))
+        nextID += 1
     }
 
     private static func size(of record: Record) -> Int { MemoryLayout<Numbered<Record>>.stride + record.heapBytes }
@@ -52,7 +65,8 @@ package struct NumberedRing<Record: LoggedRecord>: Sendable {
     /// `limit` records must take it to the newer half, or its second request would already find a gap.
     package func safeStart(limit: Int?) -> Int64 {
         let skipped: Int = count / 2 - (limit ?? count)
-        return skipped > 0 ? slots[oldest + skipped - 1].id : -1
+        guard skipped > 0 else { return -1 }
+        return slots[oldest + skipped - 1].id
     }
 
     /// Records that are kept, newest first.

@@ -61,6 +61,12 @@ package final class RecordLog<Record: LoggedRecord>: Sendable {
         fileprivate func answer(_ ring: NumberedRing<Record>) -> Answer {
             ring.records(after: after, limit: limit) { subjects.isEmpty || subjects.contains($0.subject) }
         }
+
+        /// A client does not wait beyond a loss, of which it must be notified.
+        fileprivate func hasLoss(in ring: NumberedRing<Record>) -> Bool {
+            guard let after else { return false }
+            return !ring.discarded.lossIDs(after: after, about: subjects).isEmpty
+        }
     }
 
     /// - Parameter sleep: returns after the given time, or throws when the task is cancelled.
@@ -104,13 +110,28 @@ package final class RecordLog<Record: LoggedRecord>: Sendable {
 
     /// Numbers records and has the clients answered that wait for them. The time does not depend on the number of clients.
     package func append(_ records: [Record], lost: UInt64 = 0) {
-        let mustAnswer = state.withLock { state -> Bool in
+        change { state in
             state.counters.generated &+= UInt64(records.count) &+ lost
             state.counters.lost &+= lost
             for record in records {
                 state.ring.append(record)
                 state.waiting.call(record.subject)
             }
+        }
+    }
+
+    /// Gives a loss the next number, and ends the wait of the clients that it concerns.
+    package func appendLoss(of subjects: LostSubjects) {
+        guard subjects != .nothing else { return }
+        change { state in
+            state.ring.appendLoss(of: subjects)
+            state.waiting.callAll()
+        }
+    }
+
+    private func change(_ body: (inout State) -> Void) {
+        let mustAnswer = state.withLock { state -> Bool in
+            body(&state)
             guard state.waiting.hasCalled, !state.isAnswering else { return false }
             state.isAnswering = true
             return true
@@ -132,7 +153,7 @@ package final class RecordLog<Record: LoggedRecord>: Sendable {
         guard state.isAnswering else { return nil }
         return called.compactMap { id, waiting in
             let answer = waiting.question.answer(state.ring)
-            guard !answer.isEmpty else { return nil }
+            guard !answer.isEmpty || waiting.question.hasLoss(in: state.ring) else { return nil }
             state.waiting.remove(id)
             return (waiting.continuation, answer)
         }
@@ -155,8 +176,8 @@ package final class RecordLog<Record: LoggedRecord>: Sendable {
 
     // MARK: Asking
 
-    /// The records that match, newest first. If there are none, waits for the next ones. Empty after the timeout, or when the
-    /// task is cancelled.
+    /// The records that match, newest first. If there are none, waits for the next ones. Empty after the timeout, at a loss,
+    /// or when the task is cancelled.
     package func records(_ question: Question, timeout: Duration) async -> Answer {
         guard timeout > .zero else { return state.withLock { question.answer($0.ring) } }
         let id = state.withLock { state in
@@ -185,6 +206,7 @@ package final class RecordLog<Record: LoggedRecord>: Sendable {
                 let isArriving = state.arriving.remove(id) != nil
                 let answer = question.answer(state.ring)
                 guard answer.isEmpty, isArriving, !state.isClosed else { return answer }
+                if question.hasLoss(in: state.ring) { return answer }
                 state.waiting.add(Waiting(question: question, continuation: continuation), id, about: question.subjects)
                 return nil
             }

@@ -40,6 +40,11 @@ struct WaiterIndex<Question> {
         if !bySubject.isEmpty, bySubject[subject] != nil { calledSubjects.insert(subject) }
     }
 
+    mutating func callAll() {
+        areAllCalled = !aboutAll.isEmpty
+        calledSubjects = Set(bySubject.keys)
+    }
+
     /// Removes and returns marked questions; empty when none is left.
     mutating func takeCalled(atMost limit: Int) -> [(id: UInt64, question: Question)] {
         if called.isEmpty {

@@ -75,6 +75,27 @@ import Wire
         #expect(log.flows.discarded.isEmpty)
     }
 
+    @Test func aFollowerHasTheLossesOfItsLeader() throws {
+        let leader = EventLog(eventsMax: 2, flowsMax: 2), log = EventLog(eventsMax: 2, flowsMax: 2)
+        let follower = Self.follower(log)
+        func send(_ message: EventTailMessage) throws { follower.take(try EventTailMessage(wireBytes: message.wireBytes)) }
+        leader.append(RecordLoss(events: .named(["t"]), flows: .nothing))
+        try send(.clear)
+        try send(.discarded(events: leader.events.discarded, flows: leader.flows.discarded))
+        try send(.whole(events: 1, flows: 0, generation: 1))
+        try send(.loss(events: 1, flows: 0, RecordLoss(events: .unknown, flows: .nothing)))
+        #expect(["t", "u"].map { log.events.discarded.lossIDs(after: -1, about: [$0]) } == [[0, 1], [1]])
+        #expect(log.events.nextID == 2 && log.flows.nextID == 0)
+    }
+
+    @Test func theOldestLossIsReportedWithTheNextOne() {
+        let log = EventLog(eventsMax: 2, flowsMax: 2)
+        log.events.appendLoss(of: .named(["old"]))
+        for _ in 0..<DiscardedRecords.lossesMax { log.events.appendLoss(of: .named(["new"])) }
+        #expect(log.events.discarded.losses.count == DiscardedRecords.lossesMax)
+        #expect(log.events.discarded.lossIDs(after: -1, about: ["old"]) == [1])
+    }
+
     /// The former leader has the events 0 to 4. The new one has replicated 0 and 1, and numbered `later` more.
     @Test(arguments: [(0, 3), (2, 3), (10, 0)] as [(Int, UInt64)]) func aFormerLeaderCountsWhatOnlyItHad(later: Int, lost: UInt64) {
         let log = EventLog(eventsMax: 10, flowsMax: 10), follower = Self.follower(log)

@@ -71,6 +71,7 @@ class Load:
         )
         numbers = [event["eventID"] for event in self.poller.events]
         equal(f"{what}: they are numbered without a gap", numbers, list(range(len(numbers))))
+        equal(f"{what}: no loss is reported", self.poller.losses, [])
 
     def describe_events(self, agents):
         """The seconds after the first event at which these agents had theirs."""
@@ -79,7 +80,10 @@ class Load:
         for event in self.poller.events:
             if event["agent"] in seconds:
                 seconds[event["agent"]].append((event["timestamp"] - first) / 1000)
-        return f"seconds of the events of agents with another number: {seconds}"
+        # Tells events that no shard has created from those that were lost on their way to the client.
+        statistics = self.poller.server.json("/analyzer/json")
+        counts = {name: statistics[name] for name in ("eventsGenerated", "eventsLost")}
+        return f"{counts}; seconds of the events of agents with another number: {seconds}"
 
 
 def ports(server):

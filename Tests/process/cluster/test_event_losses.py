@@ -7,7 +7,7 @@ from weirtest.clusters import *
 from weirtest.links import Link
 from weirtest.traffic import SPEED, THRESHOLD
 
-from cluster.threshold_events import AGENTS, events
+from cluster.threshold_events import AGENTS, events, events_after
 
 
 def start_ingest(cluster):
@@ -88,6 +88,7 @@ def test_lagging_follower_is_elected_after_the_store_lost_its_data(directory):
         leader.signal(signal.SIGCONT)
         exceed_threshold(port, 3)
         wait_equal("new events arrive", lambda: len(events(follower)), 2 * AGENTS, 60)
-        later = wait_until("a client continues", lambda: events(follower, last))
-        equal("and gets exactly those", [event["agent"][:7] for event in later], ["10.0.3."] * AGENTS)
         wait_equal("the others are counted as lost", lambda: follower.json("/analyzer/json")["eventsLost"], AGENTS, 30)
+        wait_equal("a client is notified of that", lambda: events_after(follower, last)[1], 1)
+        later, _ = events_after(follower, last)
+        equal("and gets exactly the new ones", [event["agent"][:7] for event in later], ["10.0.3."] * AGENTS)

@@ -168,6 +168,7 @@ def long_pause(cluster, load):
     equal("a worker paused for six seconds: no event came twice", [key for key, count in seen.items() if count > 1], [])
     stale = [event for event in load.poller.events[known:] if event["age"] > 4000]
     equal("a worker paused for six seconds: it tells nothing stale", stale, [])
+    equal("a worker paused for six seconds: the client learns of this loss and of the crash", len(load.poller.losses), 2)
 
 
 # --- Bad peers ---------------------------------------------------------------------------------------------------------

@@ -135,14 +135,19 @@ class Client(threading.Thread):
 
 class Poller(Client):
     """Receives events by long polling, like published clients: each request continues after the last event seen. Records the age
-    of each event at its arrival, in milliseconds."""
+    of each event at its arrival, in milliseconds, and the messages of losses."""
 
     def __init__(self, server):
         super().__init__()
         self.server, self.last, self.events = server, -1, []
+        self.losses: list[str] = []
 
     def turn(self):
         answer = self.server.ask(f"/events/json?maxEvents=100000&timeout=1&eventID={self.last}", timeout=30)
+        if answer.status == 410 and answer.headers["Weir-Continue-ID"] != "-1":
+            self.losses.append(answer.text)
+            self.last = int(answer.headers["Weir-Continue-ID"])
+            return
         if answer.status != 200:
             raise AssertionError(f"events: {answer.status} {answer.text[:200]}")
         now = 1000 * time.time()

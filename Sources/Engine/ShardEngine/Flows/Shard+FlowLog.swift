@@ -23,6 +23,11 @@ extension Shard {
         reportEnded(state, of: agent)
     }
 
+    /// Reports all open flows, because no other process will continue them.
+    package func closeLogs() {
+        for agent in agents.values { closeLogs(of: agent) }
+    }
+
     /// Reports the open flows of an agent that is removed.
     func closeLogs(of agent: Agent) {
         for place in loggedFlows {

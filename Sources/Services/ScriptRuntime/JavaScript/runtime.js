@@ -141,8 +141,8 @@
       }
       if (received || lost) native('count', kind, String(received), String(lost));
       if (answer.status === 200) poll();
-      // Records were discarded. The next ID shows how many.
-      else if (answer.status === 410) poll(-1);
+      // Records were discarded or lost. The next ID shows how many, or counts each loss as one.
+      else if (answer.status === 410) poll(/continue with \w+=(-?\d+)/.exec(answer.text)[1]);
       else weir.later(1, () => poll());
     };
     const poll = (after = last) => {

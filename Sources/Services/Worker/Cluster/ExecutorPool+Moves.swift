@@ -21,6 +21,10 @@ extension ExecutorPool {
         for executor in executors where !shards.isEmpty { await executor.forget(shards) }
     }
 
+    func closeLogs(_ shards: ShardSet) async {
+        for executor in executors where !shards.isEmpty { await executor.closeLogs(shards) }
+    }
+
     package func give(_ shards: [Int: UInt64]) async {
         for executor in executors { await executor.give(shards) }
     }

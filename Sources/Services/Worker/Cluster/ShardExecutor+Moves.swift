@@ -171,6 +171,15 @@ extension ShardExecutor {
         }
     }
 
+    /// Reports the open flows of shards that no other worker takes over.
+    func closeLogs(_ wanted: ShardSet) async {
+        let places = places(wanted)
+        await work { [self] owned in
+            for place in places { owned.shards[place].closeLogs() }
+            report(owned)
+        }
+    }
+
     // MARK: The old owner
 
     /// A snapshot of a shard.

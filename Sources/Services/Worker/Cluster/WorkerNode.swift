@@ -286,6 +286,7 @@ extension WorkerNode {
         let deadline = ContinuousClock.now + limit
         await link.waitForLeader(atMost: limit) { isReleased }
         if !isReleased { warnOfRemainingShards(running, link.isRejected ? "skipped: no coordinator accepts this worker" : "timed out") }
+        if isReleased { await running.pool.closeLogs(running.answered) }
         await link.waitUntilReported(atMost: deadline - .now)
     }
 
