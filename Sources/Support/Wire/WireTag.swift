@@ -9,4 +9,7 @@ package enum WireTag: UInt32, CaseIterable, Sendable {
     // The record of a cluster is stored with these.
     case hasHadReplicas = 169
     case hasSilentCoordinator = 170
+    // Counting rules again.
+    case egressOnlyPorts = 171
+    case hasPartialTunnels = 172
 }

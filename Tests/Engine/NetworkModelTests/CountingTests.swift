@@ -248,7 +248,7 @@ private func bounds(_ samples: [Sample], _ known: KnownPorts = KnownPorts()) -> 
         #expect(merged.count == evidence(samples).count)
         #expect(merged.points.count == evidence(samples).points.count)
         #expect(CountingRules(inferredFrom: merged, KnownPorts()) == rules)
-        #expect(try CountingRules(wireBytes: rules.wireBytes) == rules)
+        #expect(try CountingRules(wireBytes: rules.encoded(.tagged), .tagged) == rules)
         #expect(rules.verdicts(at: merged).allSatisfy { $0.low <= $0.high && $0.high <= $0.packets })
     }
 }

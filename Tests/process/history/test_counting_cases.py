@@ -5,7 +5,8 @@ import random
 import struct
 
 import pytest
-from weirtest import check, framed, opaque
+from weirtest import check, equal, framed, opaque
+from weirtest.defining import define
 from weirtest.scenarios.sampled_paths import packet
 from weirtest.switches import Network, mac, replayed
 
@@ -125,7 +126,17 @@ def sampling_stops_within_an_epoch(site):
     site.send(130, lambda: path()[1:], during=(361, 399))
 
 
+def parallel_routers_with_random_ttls(site):
+    def path():
+        router = site.pick(1, 4)
+        frame = site.frame(f"100.64.0.{site.pick(1, 20)}", "10.1.0.1", site.pick(20, 250), router, 100 + router)
+        return [(f"edge{router}", 1, 1, 2, frame)]
+
+    site.send(2000, path)
+
+
 DECIDABLE = [
+    parallel_routers_with_random_ttls,
     uplink_to_the_same_network,
     routed_pods,
     sparse_bridges,
@@ -153,7 +164,7 @@ PUBLIC = "203.0.113.1"
 INTERNAL = 0x3FFFFFFF
 
 
-def translate(site, has_agent, downloads):
+def translate(site, has_agent, downloads, during=(101, 220)):
     """The firewall has the ports 1 outside and 2 inside. Without an agent, the routers beside it sample on ingress."""
 
     def download(host):
@@ -170,9 +181,9 @@ def translate(site, has_agent, downloads):
             return [("firewall", 2, 2, INTERNAL, inside), ("firewall", 1, INTERNAL, 1, outside)]
         return [("switch", host, host, 48, inside), ("border", 2, 2, 1, outside)]
 
-    site.send(300, upload)
+    site.send(300, upload, during)
     for host, count in downloads.items():
-        site.send(count, lambda host=host: download(host))
+        site.send(count, lambda host=host: download(host), during)
 
 
 def receivers(site, directory):
@@ -189,6 +200,21 @@ def test_the_hosts_behind_a_nat_receive(directory, has_agent):
     check("the public address is no receiver", PUBLIC not in rows, rows)
     near("the first host", rows.get("10.1.0.1", 0), 600_000)
     near("the second host", rows.get("10.1.0.2", 0), 200_000)
+
+
+@pytest.mark.parametrize("has_agent", [True, False])
+def test_live_flows_and_comparisons_have_the_hosts_behind_a_nat(directory, has_agent):
+    site = Site()
+    translate(site, has_agent, {1: 100, 2: 100}, during=(101, 160))
+    translate(site, has_agent, {1: 600, 2: 400}, during=(160, 220))
+    flows = {"receivers": {"keys": "hostdestination,hosttransport", "value": "frames", "t": 30}}
+    with replayed(site.write(directory / "site.pcap"), *define(directory, flows=flows)) as server:
+        live = server.json("/activeflows/ALL/receivers/json?aggMode=dedup&maxFlows=2")
+        equal("live", [flow["key"].split(",")[0] for flow in live], ["10.1.0.1", "10.1.0.2"])
+        for by_host in "false", "true":
+            lists = server.json(f"/history/compare/ALL/json?value=frames&from=-59s&byHost={by_host}")["dimensions"]
+            equal("what grew", [row["values"] for row in lists["destinations"]["grew"]], [["10.1.0.1"], ["10.1.0.2"]])
+            equal("the ports on both sides", len(lists["inputPorts"]["grew"]), 2)
 
 
 def test_a_flood_that_ends_at_a_nat_is_not_hidden(directory):

@@ -129,3 +129,33 @@ def test_comparison(server):
     result = server.json("/history/compare/ALL/json?value=frames&keys=agent&from=-40s")
     equal("the mode", result["aggMode"], "dedup")
     equal("the total", result["total"]["during"], pytest.approx(8000, rel=0.05))
+
+
+@pytest.mark.parametrize(
+    ("ingress", "egress", "names_inputs"),
+    [({6}, {6}, True), ({6}, {6}, False), ({1, 6}, {6}, True), ({1, 2}, {1, 2}, True), ({1, 2, 6}, {1, 2, 6}, False)],
+)
+def test_each_packet_counts_once_per_switch(directory, ingress, egress, names_inputs):
+    """The ports that sample in each direction. Two hosts send to the uplink 6, and receive from it."""
+    network = Network()
+    for host in 1, 2:
+        ends = f"10.1.0.{host}", f"10.2.0.{host}"
+        for ports, header in ((host, 6), frame(host, 9, 64, ends)), ((6, host), frame(8, 7, 62, ends[::-1])):
+            if ports[0] in ingress:
+                network.receive("leaf", ports[0], header, output=ports[1], times=TIMES)
+            if ports[1] in egress:
+                send(network, "leaf", ports[0] if names_inputs else 0, ports[1], header)
+    with replayed(network.write(directory / "leaf.pcap")) as server:
+        for query in "keys=agent", "keys=agent&step=10s":
+            result = server.json(f"/history/flows/ALL/json?value=frames&{query}")
+            equal(query, (result["aggMode"], result["flows"][0]["total"] / UNIT), ("direction", 4))
+
+
+def test_hairpins_count_once_per_switch(directory):
+    """The only ports sample in both directions, so the packets that return through one have two samples."""
+    network = Network()
+    network.receive("router", 1, frame(1, 9, 64), output=2, times=TIMES)
+    send(network, "router", 1, 2, frame(1, 9, 64))
+    network.receive("router", 2, frame(2, 9, 64, ("10.2.0.1", "10.3.0.1")), output=2, times=2 * TIMES)
+    with replayed(network.write(directory / "router.pcap")) as server:
+        equal("the row", server.json("/history/flows/ALL/json?value=frames&keys=agent")["flows"][0]["total"], 2 * UNIT)

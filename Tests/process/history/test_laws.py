@@ -55,6 +55,14 @@ def test_nested_tunnels_count_once(directory):
         check("all packets have a VNI, and no more", not tunneled.differs(packets), (tunneled, packets))
 
 
+def test_outer_addresses_where_some_packets_enter_in_a_tunnel(directory):
+    """Most packets of the subnet are first sampled inside a tunnel, and show its addresses only after it."""
+    with server_trial(generated(2_000_027, directory)) as trial:
+        row = trial.flows(keys="mask:ipsource:24").rows["10.1.0.0/24"]
+        filtered = trial.flows(filter="ipsource=10.1.0.0/24").whole
+        check("the row has what its filter has", not row.differs(filtered), (row, filtered))
+
+
 def test_an_exit_without_samples_is_not_idle(directory):
     """The border router samples only what its provider sends."""
     with server_trial(generated(2_000_043, directory)) as trial:

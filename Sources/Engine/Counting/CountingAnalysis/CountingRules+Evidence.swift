@@ -30,6 +30,7 @@ extension CountingRules {
     /// Whether both count the samples of this evidence alike.
     package func agree(with other: CountingRules, on evidence: CountingEvidence) -> Bool {
         guard hasAddressTranslation == other.hasAddressTranslation else { return false }
+        guard hasPartialTunnels == other.hasPartialTunnels else { return false }
         var total = 0.0
         var miscounted = 0.0
         var shift = 0.0
@@ -42,9 +43,16 @@ extension CountingRules {
             if isHalved(observation, in: evidence) != other.isHalved(observation, in: evidence) {
                 miscounted += packets / 2
             }
+            if isEgressOnly(observation, in: evidence) != other.isEgressOnly(observation, in: evidence) {
+                miscounted += packets
+            }
             shift += packets * (abs(own.low - theirs.low) + abs(own.high - theirs.high))
         }
         return miscounted <= Self.miscountedShareMax * total && shift <= Self.boundsShiftMax * total
+    }
+
+    private func isEgressOnly(_ one: FlowObservation, in evidence: CountingEvidence) -> Bool {
+        !egressOnlyPorts.isEmpty && egressOnlyPorts[evidence.agent(of: one)].includes(evidence.ingressPort(of: one))
     }
 
     private func isHalved(_ one: FlowObservation, in evidence: CountingEvidence) -> Bool {

@@ -46,6 +46,9 @@ package struct CountingRules: Equatable, Sendable {
     package var transitPorts = PortsByAgent()
     /// Whether some packets seem to have other addresses after the port at which they count.
     package var hasAddressTranslation = false
+    /// Whether some packets count inside a tunnel, and others before it, so that outer addresses depend on the port.
+    package var hasPartialTunnels = false
+    package var egressOnlyPorts = EgressOnlyPorts()
     package var localNetworks: Set<UInt32> = []
     /// The subnets of `localNetworks` that are not local. The size of the evidence bounds their number.
     package var foreignSubnets: Set<UInt32> = []
@@ -133,6 +136,8 @@ extension CountingRules: WireCodable {
         writer.write(foreignSubnets.ordered())
         if hasTransitPorts { writer.write(transitPorts, tag: .transitPorts) }
         writer.write(flag: hasAddressTranslation, tag: .hasAddressTranslation)
+        if !egressOnlyPorts.isEmpty { writer.write(egressOnlyPorts, tag: .egressOnlyPorts) }
+        writer.write(flag: hasPartialTunnels, tag: .hasPartialTunnels)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -143,6 +148,8 @@ extension CountingRules: WireCodable {
         foreignSubnets = Set(try reader.value([UInt32].self))
         transitPorts = try reader.value(PortsByAgent.self, tag: .transitPorts) ?? PortsByAgent()
         hasAddressTranslation = try reader.flag(tag: .hasAddressTranslation)
+        egressOnlyPorts = try reader.value(EgressOnlyPorts.self, tag: .egressOnlyPorts) ?? EgressOnlyPorts()
+        hasPartialTunnels = try reader.flag(tag: .hasPartialTunnels)
         guard byClass.count == TrafficClass.all.count else { throw reader.fault(.badValue) }
     }
 }
@@ -153,11 +160,15 @@ extension CountingRules {
         var rules = self
         for old in moves.keys {
             rules.transitPorts.ifIndexes[old] = nil
+            rules.egressOnlyPorts.inputs.ifIndexes[old] = nil
+            rules.egressOnlyPorts.outputs.ifIndexes[old] = nil
             rules.byAgent[old] = nil
             rules.doubledHairpins[old] = nil
         }
         for (old, new) in moves {
             rules.transitPorts.ifIndexes[new] = transitPorts.ifIndexes[old]
+            rules.egressOnlyPorts.inputs.ifIndexes[new] = egressOnlyPorts.inputs.ifIndexes[old]
+            rules.egressOnlyPorts.outputs.ifIndexes[new] = egressOnlyPorts.outputs.ifIndexes[old]
             rules.byAgent[new] = byAgent[old]
             rules.doubledHairpins[new] = doubledHairpins[old]
         }

@@ -23,6 +23,7 @@ package struct PathPosition: Hashable, Comparable, Sendable, BitwiseCopyable {
     package var tunnelRoutersPassed: Int { tunnelTTL.map(InitialTTL.routersPassed) ?? 0 }
     /// After every position in a tunnel with the same inner TTL.
     package var decapsulated: PathPosition { PathPosition(ttl: ttl, tunnelTTL: 0) }
+    package var afterRouter: PathPosition { PathPosition(ttl: max(ttl, 1) - 1, tunnelTTL: tunnelTTL) }
     package var isInitial: Bool { tunnelTTL == nil && routersPassed == 0 }
     package var isAtTunnelStart: Bool { tunnelTTL != nil && tunnelRoutersPassed == 0 }
 
@@ -46,7 +47,7 @@ package struct PathPosition: Hashable, Comparable, Sendable, BitwiseCopyable {
 }
 
 extension PathPosition {
-    init(ttl: UInt8, tunnelTTL: UInt8?) {
+    package init(ttl: UInt8, tunnelTTL: UInt8?) {
         rawValue = UInt32(ttl) * Self.router + (tunnelTTL.map(UInt32.init) ?? Self.untunneled)
     }
 

@@ -15,10 +15,16 @@ package struct ChangingKey: Equatable, Sendable {
 }
 
 extension FlowDefinition {
-    package var changingKeys: [ChangingKey] {
-        keys.flatMap(Self.terms).enumerated().compactMap { position, text in
+    /// Each key by itself, also if several are written as one list.
+    package var keyTerms: [String] { keys.flatMap(Self.terms) }
+
+    package var changingKeys: [ChangingKey] { changingKeys(includingOuterAddresses: false) }
+
+    /// - Parameter includingOuterAddresses: whether keys such as `ipsource` are among them, which a tunnel replaces.
+    package func changingKeys(includingOuterAddresses: Bool) -> [ChangingKey] {
+        keyTerms.enumerated().compactMap { position, text in
             guard !customFields.contains(text), let term = Term(key: text) else { return nil }
-            return ChangingKey(term, at: position)
+            return ChangingKey(term, at: position, includingOuterAddresses: includingOuterAddresses)
         }
     }
 
@@ -81,10 +87,11 @@ extension Comparison {
 
 extension ChangingKey {
     /// nil if the key has the same value at all ports.
-    fileprivate init?(_ term: Term, at position: Int) {
+    fileprivate init?(_ term: Term, at position: Int, includingOuterAddresses: Bool = false) {
         let key = SampleKey<String>(term)
         let program: Program? = try? Compiler.compile(FlowDefinition(by: Grouping(key)), seed: 0)
-        guard program?.readsChangingValues == true else { return nil }
+        guard let program else { return nil }
+        guard program.readsChangingValues || includingOuterAddresses && program.readsOuterAddress else { return nil }
         self.init(
             position: position, key: key, keyWithoutDefault: SampleKey(term.withoutDefault),
             packedDefault: term.defaultText.map(Self.packed))
@@ -123,6 +130,8 @@ extension Program {
         return ops.contains { $0.isSwitchLabel || $0.readsSegmentIdentifier }
     }
 
+    fileprivate var readsOuterAddress: Bool { endKeys.isEmpty && ops.contains(where: \.readsOuterAddress) }
+
     fileprivate func acceptsDefault(_ test: Test) -> Bool {
         guard var next = successorForDefault(of: test) else { return false }
         while next >= 0, let following = successorForDefault(of: tests[Int(next)]) { next = following }
@@ -146,6 +155,13 @@ extension Program {
 
 extension Op {
     fileprivate var readsTunnelHeader: Bool { code == .key && Int(occurrence) == TunnelOccurrence.tunnel }
+
+    fileprivate var readsOuterAddress: Bool {
+        switch origin {
+        case .ipv4(.source), .ipv4(.destination), .ipv6(.source), .ipv6(.destination): code == .key && occurrence == 0
+        default: false
+        }
+    }
 
     fileprivate var readsSegmentIdentifier: Bool {
         switch origin {

@@ -18,7 +18,7 @@ extension TrafficReader {
         _ query: HistoryFlowsQuery, giving usual: [TrafficResult], separatesRows: Bool, _ run: FlowRunner
     ) async throws -> [TrafficResult] {
         guard usual[0].result.hasRepeats else { return usual }
-        let keys: [ChangingKey] = separatesRows ? query.definition.changingKeys : []
+        let keys: [ChangingKey] = separatesRows ? query.changingKeys : []
         guard let rules = try await matchingRules(for: query, keys: keys) else { return usual }
         let results: [TrafficResult] = try await recount(query, by: rules, of: keys, giving: usual, run)
         return rules.isRough ? results.map { $0.adding(.roughRows) } : results
@@ -89,6 +89,14 @@ extension RowRules {
 }
 
 extension HistoryFlowsQuery {
+    /// By its counting rules. Usually all packets have their outer addresses from the same side of the tunnels.
+    fileprivate var changingKeys: [ChangingKey] {
+        let hasPartialTunnels: Bool = (schedule.periods + schedule.windows).contains(where: \.rules.hasPartialTunnels)
+        let keys: [ChangingKey] = definition.changingKeys(includingOuterAddresses: hasPartialTunnels)
+        // The rules for a default assume that the usual ones find all packets that match the filter.
+        return keys.contains { $0.packedDefault != nil } ? definition.changingKeys : keys
+    }
+
     func applying(_ periods: [CountingPeriod]) -> HistoryFlowsQuery {
         var query: HistoryFlowsQuery = self
         query.schedule = schedule.overridden(by: periods)

@@ -12,7 +12,7 @@ internal import Supervision
 
 extension TrafficReader {
     func withCountingRules(_ query: HistoryFlowsQuery) async throws -> HistoryFlowsQuery {
-        guard query.mode == .dedup else { return query }
+        guard query.mode == .dedup || query.countsOncePerSwitch else { return query }
         var query = query
         // A packet is dropped only once, so the sum counts it once.
         guard !query.definition.dropped else {
@@ -23,7 +23,7 @@ extension TrafficReader {
         query.schedule = try await counting.schedule(
             for: scope, in: query.interval, mayBeStale: query.refreshableWithDefinitions != nil && !query.isExact,
             queries)
-        if query.source == nil { query.unsampled = try await unsampledTraffic(of: query) }
+        if query.mode == .dedup, query.source == nil { query.unsampled = try await unsampledTraffic(of: query) }
         return query
     }
 

@@ -32,7 +32,7 @@ extension TrafficReader {
     /// The query for the inside, with its counting rules; nil without a NAT.
     /// - Parameter query: with the usual counting rules.
     func insideTranslation(_ query: HistoryFlowsQuery) async throws -> HistoryFlowsQuery? {
-        guard query.hasAddressTranslation else { return nil }
+        guard query.mode == .dedup, query.hasAddressTranslation else { return nil }
         let addresses: [String] = try await ignoringGaps.publicAddresses(for: query)
         guard !addresses.isEmpty else { return nil }
         let ends: [SampleKey<String>] = [.end(.sourceAddress, at: .host), .end(.destinationAddress, at: .host)]
@@ -84,7 +84,7 @@ extension TrafficReader {
 extension HistoryFlowsQuery {
     private static let receivingHostKeys: [SampleKey<String>] = [
         .end(.destination, at: .outer), .end(.destination, at: .inner), .end(.destination, at: .host),
-        .end(.destinationAddress, at: .host),
+        .end(.destinationAddress, at: .inner), .end(.destinationAddress, at: .host),
     ]
 
     /// By its counting rules.
@@ -93,6 +93,6 @@ extension HistoryFlowsQuery {
     }
 
     var groupsByReceivingHost: Bool {
-        definition.keys.contains { key in Self.receivingHostKeys.contains { $0.isWritten(as: key) } }
+        definition.keyTerms.contains { key in Self.receivingHostKeys.contains { $0.isWritten(as: key) } }
     }
 }

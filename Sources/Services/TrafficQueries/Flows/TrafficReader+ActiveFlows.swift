@@ -7,6 +7,7 @@ internal import Definitions
 internal import FlowLanguage
 internal import History
 internal import Monitors
+internal import PacketCounting
 package import Queries
 package import QueryDistribution
 internal import QueryScope
@@ -53,6 +54,12 @@ extension TrafficReader {
         guard definition.pathDependence != .addedOnPath, definition.groupedByRequiredDefault == nil else {
             return false
         }
+        var counted: HistoryFlowsQuery = query
+        if query.groupsByReceivingHost {
+            counted.schedule = try await counting.schedule(
+                for: CountingScope(agents: query.agents), in: query.interval, queries)
+        }
+        guard !counted.hasAddressTranslation else { return false }
         return try await withCurrentFacts.matchingRules(for: query, keys: separatesRows ? definition.changingKeys : [])
             == nil
     }

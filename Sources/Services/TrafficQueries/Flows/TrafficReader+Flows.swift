@@ -107,7 +107,8 @@ extension TrafficReader {
         if let own = ofHosts[0].result.range, let usual = results[0].result.range {
             ofHosts[0].result.range = own.lowerBound...max(own.upperBound, usual.lowerBound)
         }
-        return ofHosts
+        // The ports outside have traffic too, and `ipdestination` has the public address.
+        return zip(results, ofHosts).map { $1.counted.groupsByReceivingHost ? $1 : $0 }
     }
 
     /// Counts each packet at the first port where it matches.

@@ -26,6 +26,8 @@ struct CountingInference {
     private let outbound: OutboundTraffic
     let translation: AddressTranslation
     private let recurrence: [FlowRecurrence]
+    /// The largest sampling rate of a port at which a source might enter.
+    private let coarsestEdge: Double
     /// By port class.
     private var portClassRecurrence: [FlowRecurrence]
 
@@ -33,6 +35,8 @@ struct CountingInference {
     private static let representativeShare = 0.3
     /// Packets from an unsampled leaf are first sampled at a spine, a core switch or another leaf.
     private static let entryTiersMax = 3
+    /// Fewer samples can be first seen in a tunnel by chance.
+    private static let tunnelSamplesMin = 20
 
     init(_ evidence: CountingEvidence, _ known: KnownPorts) {
         traffic = SampledTraffic(evidence, known)
@@ -44,6 +48,7 @@ struct CountingInference {
         translation = AddressTranslation(traffic, traits, outbound)
         outbound.markOutputs(in: &traits, translation)
         traits.orderPaths()
+        coarsestEdge = traits.ports.lazy.filter { !$0.isInner }.map(\.volume.scale).max() ?? 1
         recurrence = FlowRecurrence.all(in: traffic, order: traits.order)
         portClassRecurrence = Array(repeating: FlowRecurrence(), count: traffic.portClasses.count)
         // Nothing recurs at the first observation of a source.
@@ -54,6 +59,7 @@ struct CountingInference {
         }
 
         judgeFrequentSources()
+        judgeScatteredSources()
         judgeRareSources()
         applyGraph()
         RareServers(traffic, traits, verdicts, isFrequent: isFrequent).apply(to: &verdicts)
@@ -65,6 +71,21 @@ struct CountingInference {
         applyGraph()
         assertInvariant(
             traffic.sources.allSatisfy { traits.order[$0].ordered() == Array($0) }, "BUG: a path lacks an observation")
+    }
+
+    /// See `CountingRules.hasPartialTunnels`.
+    var hasPartialTunnels: Bool {
+        var (inside, alsoOutside) = (0, 0)
+        for source in traffic.sources {
+            let tunneled: Int = traffic.observations[source].count { traffic.isInTunnel($0) }
+            guard tunneled > 0 else { continue }
+            for index in source where verdicts[index].isCounted {
+                let observation: SampledTraffic.SourceObservation = traffic.observations[index]
+                if traffic.isInTunnel(observation) { inside += observation.volume.samples }
+                if tunneled < source.count { alsoOutside += observation.volume.samples }
+            }
+        }
+        return min(inside, alsoOutside) >= Self.tunnelSamplesMin
     }
 
     private mutating func applyGraph() {
@@ -95,10 +116,9 @@ struct CountingInference {
 
     private mutating func judgeFrequentSources() {
         var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
-        let coarsestEdge = traits.ports.lazy.filter { !$0.isInner }.map(\.volume.scale).max() ?? 1
-        for source in traffic.sources {
+        for source in traffic.sources where !traffic.observations[source.lowerBound].isScattered {
             let path = traits.order[source]
-            guard isEntryKnown(path, coarsestEdge: coarsestEdge) else { continue }
+            guard isEntryKnown(path) else { continue }
             for (index, verdict) in zip(path, judge.verdicts(for: path.map(hop))) {
                 verdicts[index] = verdict
                 isFrequent[index] = true
@@ -107,8 +127,7 @@ struct CountingInference {
     }
 
     /// Whether a port before the first observation would have sampled the source too.
-    /// - Parameter coarsestEdge: the largest sampling rate of a port at which it might enter.
-    private func isEntryKnown(_ path: ArraySlice<Int>, coarsestEdge: Double) -> Bool {
+    private func isEntryKnown(_ path: ArraySlice<Int>) -> Bool {
         let first = traffic.observations[path[path.startIndex]]
         guard traffic.packet(of: first).hasHeader, !traits[first.port].isTransit else { return false }
         let isAttached = first.position.routersPassed <= 1 && !traits[first.port].isInner
@@ -126,6 +145,24 @@ struct CountingInference {
         return isAttached || volume.packets >= Double(SampledTraffic.conclusiveSamples) * coarsestEdge
     }
 
+    /// It takes the samples of many to show a difference of one router, so those with the same ports are pooled.
+    private mutating func judgeScatteredSources() {
+        var byPorts: [Set<Int>: [Int]] = [:]
+        for source in traffic.sources where traffic.observations[source.lowerBound].isScattered {
+            let first = traffic.observations[traits.order[source.lowerBound]]
+            let expected: Double = traffic.observations[source].lazy.map(\.volume.packets).max() ?? 0
+            guard !traffic.isRare(source), !traits[first.port].isTransit else { continue }
+            guard expected >= Double(SampledTraffic.conclusiveSamples) * coarsestEdge else { continue }
+            byPorts[Set(traffic.observations[source].map(\.port)), default: []] += source
+        }
+        var pooled = [CountingVerdict?](repeating: nil, count: verdicts.count)
+        for observations in byPorts.values { judge(observations, isDistant: true, into: &pooled) }
+        for case (let index, let verdict?) in pooled.enumerated() {
+            verdicts[index] = verdict
+            isFrequent[index] = true
+        }
+    }
+
     // MARK: Rare sources
 
     private mutating func judgeRareSources() {
@@ -137,8 +174,12 @@ struct CountingInference {
         let routingHosts = RoutingHosts(traffic, traits, isFrequent: isFrequent)
         let hosts = RareHosts(traffic, traits, routingHosts, isFrequent: isFrequent)
         let isRemote = traffic.portClasses.indices.map(hosts.comesFromElsewhere)
-        let nearby = pooledVerdicts { isRemote[traffic.observations[$0].portClass] && outbound.isFromSite[$0] }
-        let distant = pooledVerdicts { isRemote[traffic.observations[$0].portClass] && !outbound.isFromSite[$0] }
+        let remote: [Int] = traffic.observations.indices.filter {
+            !isFrequent[$0] && (isRemote[traffic.observations[$0].portClass] || traffic.observations[$0].isScattered)
+        }
+        var pooled = [CountingVerdict?](repeating: nil, count: verdicts.count)
+        judge(remote.filter { outbound.isFromSite[$0] }, isDistant: false, into: &pooled)
+        judge(remote.filter { !outbound.isFromSite[$0] }, isDistant: true, into: &pooled)
         for (index, observation) in traffic.observations.enumerated() where !isFrequent[index] {
             let portClass = observation.portClass
             var own: CountingVerdict { hosts.verdict(of: portClass, flows: portClassRecurrence[portClass]) }
@@ -146,7 +187,7 @@ struct CountingInference {
             if let entering = routingHosts.verdict(of: observation) {
                 verdicts[index] = entering
             } else if !isRepresented {
-                verdicts[index] = (outbound.isFromSite[index] ? nearby : distant)[portClass] ?? own
+                verdicts[index] = pooled[index] ?? own
             } else if !frequent[portClass].verdict.isCounted, hosts.hasOwnHosts(portClass) {
                 verdicts[index] = own.uncertain(byAtLeast: 1)
             } else {
@@ -155,32 +196,9 @@ struct CountingInference {
         }
     }
 
-    /// By port class. Treats some rare sources as one.
-    private func pooledVerdicts(where isIncluded: (_ observation: Int) -> Bool) -> [Int: CountingVerdict] {
-        var hops: [Int: PathHop] = [:]
-        var frames: [Int: Set<UInt64>] = [:]
-        for (index, observation) in traffic.observations.enumerated() where !isFrequent[index] {
-            guard isIncluded(index) else { continue }
-            frames[observation.portClass, default: []].insert(traffic.packet(of: observation).macPair)
-            var all = hops[observation.portClass] ?? hop(index)
-            if hops[observation.portClass] != nil { all.volume += observation.volume }
-            if observation.position.depth < all.position.depth { all.position = observation.position }
-            all.flows = portClassRecurrence[observation.portClass]
-            hops[observation.portClass] = all
-        }
-        func key(_ portClass: Int, _ hop: PathHop) -> (Int, Int, Int, Int) {
-            (traits[hop.port].isInner ? 1 : 0, hop.position.depth, traits.ranks[hop.port], portClass)
-        }
-        var path = hops.ordered { key($0.key, $0.value) < key($1.key, $1.value) }
-        var earlierFrames: Set<UInt64> = []
-        for index in path.indices {
-            let own = frames[path[index].key] ?? []
-            path[index].value.sharesMACPair = own.contains(where: earlierFrames.contains)
-            path[index].value.sharesSourceMAC = path[index].value.sharesMACPair
-            earlierFrames.formUnion(own)
-        }
-        var judge = PathJudge(traffic, traits, hasTranslation: translation.exits != nil)
-        return Dictionary(uniqueKeysWithValues: zip(path.map(\.key), judge.verdicts(for: path.map(\.value))))
+    private func judge(_ observations: [Int], isDistant: Bool, into pooled: inout [CountingVerdict?]) {
+        let pool = SourcePool(observations, isDistant: isDistant, flows: portClassRecurrence, traffic, traits)
+        pool.judge(hasTranslation: translation.exits != nil, into: &pooled)
     }
 
     // MARK: Entries without sampling

@@ -26,7 +26,9 @@ struct OutboundTraffic {
         self.traffic = traffic
         let nearby = traffic.observations.lazy.filter { $0.position.routersPassed <= PathJudge.nearbyRoutersMax }
         let ownNetworks = Set(nearby.map { traffic.packet(of: $0).sourceNetwork })
-        isFromSite = traffic.observations.map { ownNetworks.contains(traffic.packet(of: $0).sourceNetwork) }
+        isFromSite = traffic.observations.map {
+            !$0.isScattered && ownNetworks.contains(traffic.packet(of: $0).sourceNetwork)
+        }
         let isOutbound = traffic.rows.map { !ownNetworks.contains($0.packet.destinationNetwork) }
         self.isOutbound = isOutbound
         volumes = traffic.observations.map { observation in

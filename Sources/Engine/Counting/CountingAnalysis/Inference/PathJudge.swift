@@ -193,6 +193,10 @@ struct PathJudge {
             let hasExit = [hop, entry].contains { traits[$0.port].isExit }
             return isFar(entry) && lacksOutbound && hasExit ? .probablyFirst : .first
         }
+        // A flood has the same flows at all borders. So have the two sides of a firewall that leaves TTLs as they are.
+        if isFar(entry), hop.position.depth == entry.position.depth, !hop.sharesMACPair {
+            return traits[hop.port].isExit && traits[entry.port].isExit ? .first : .probablyFirst
+        }
         if hop.position.isInitial, hop.sharesMACPair, !hop.flows.isMatched, areUnlike(hop, entry) {
             return .probablyRepeated
         }

@@ -36,6 +36,8 @@ struct RuleCompiler {
         isTransit = inference.traits.ports.map(\.isTransit)
         rules.transitPorts = inference.traits.transit
         rules.hasAddressTranslation = inference.translation.exits != nil || traffic.hasTranslatingAgent
+        rules.hasPartialTunnels = inference.hasPartialTunnels
+        rules.egressOnlyPorts = traffic.egressOnlyPorts
         rules.localNetworks = traffic.localNetworks
         rules.foreignSubnets = traffic.foreignSubnets
         for port in traffic.ports where port.duplicates == .hairpins {

@@ -28,6 +28,8 @@ struct FlowScan: Sendable {
     /// For the mode `dedup`. Instead of `grouping`, each key then has one cell for the samples that count, and further
     /// ones for those that are uncertain.
     var schedule: CountingSchedule?
+    /// For the mode `direction`; see `CountingSchedule.withinSwitches`.
+    var switchRules: CountingSchedule?
     /// nil for all keys.
     var partition: KeyPartition?
     /// Set if the query uses only one cell of each key. History sources may then discard the others.
@@ -171,6 +173,7 @@ extension FlowScan: WireCodable {
         writer.write(source)
         writer.write(ignoresDownsampling)
         writer.write(schedule)
+        writer.write(switchRules)
         writer.write(partition)
         writer.write(keptCell)
         writer.write(usesCurrentPorts)
@@ -188,6 +191,7 @@ extension FlowScan: WireCodable {
             definition: definition, grouping: try reader.value(), isEdge: try reader.value(),
             isCore: try reader.value(), source: try reader.value(), ignoresDownsampling: try reader.value())
         schedule = try reader.value(CountingSchedule?.self)
+        switchRules = try reader.value(CountingSchedule?.self)
         partition = try reader.value(KeyPartition?.self)
         keptCell = try reader.value(KeptCell?.self)
         usesCurrentPorts = try reader.value()

@@ -115,6 +115,7 @@ struct FlowQueryRun {
         // Exact queries are seldom repeated, and can be large enough to displace all else.
         scan.reusesColumns = !query.isExact
         if mode == .dedup { scan.schedule = query.schedule }
+        if mode == .direction, query.countsOncePerSwitch { scan.switchRules = query.schedule.withinSwitches }
     }
 
     /// Background jobs allow for the sampling error, whereas people take it for traffic.

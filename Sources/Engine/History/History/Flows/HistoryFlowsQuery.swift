@@ -20,7 +20,8 @@ package struct HistoryFlowsQuery: Sendable {
         case agent
         /// Not combined: a flow is listed once for each data source.
         case ports
-        /// The sum of the ingress samples or that of the egress samples, whichever is larger.
+        /// The sum of the ingress samples or that of the egress samples, whichever is larger. Packets that a switch
+        /// samples only on egress are part of the first.
         case direction
 
         /// Whether the sum of all flows follows from the samples without their keys.
@@ -33,7 +34,7 @@ package struct HistoryFlowsQuery: Sendable {
     /// Arrival times. Unit: nanoseconds since the Unix epoch.
     package var interval: Range<Int64>
     package var mode = Mode.max
-    /// For mode `dedup`.
+    /// For the modes `dedup` and `direction`.
     package var schedule = CountingSchedule()
     package var unsampled: UnsampledTraffic?
     /// A port through which selected traffic leaves without being sampled on its switch.
@@ -75,6 +76,11 @@ package struct HistoryFlowsQuery: Sendable {
     var rateCorrections: [RateCorrection]?
 
     package static let countMax = 10_000
+
+    /// Whether it needs counting rules for what happens within a switch.
+    package var countsOncePerSwitch: Bool {
+        mode == .direction && source == nil && !definition.dropped && !definition.readsSamplingPoint
+    }
 
     package init(_ definition: FlowDefinition, agents: AgentSelector, interval: Range<Int64>) {
         self.definition = definition

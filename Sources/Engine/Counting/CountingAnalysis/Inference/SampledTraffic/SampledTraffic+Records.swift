@@ -74,6 +74,8 @@ extension SampledTraffic {
         var position: PathPosition
         /// The latest position of the packets on their path.
         var lastPosition: PathPosition
+        /// Whether it is of one of the ``ScatteredSources``. Only its rows then have the sampled positions.
+        var isScattered = false
         var volume = Volume()
     }
 }

@@ -48,6 +48,11 @@ struct SampledTraffic {
         removeDuplicates()
         rows = Self.sortedBySource(rows)
         (observations, sources) = groupRowsBySource()
+        for index in ScatteredSources.all(in: self).joined() {
+            observations[index].isScattered = true
+            observations[index].position = ScatteredSources.position
+            observations[index].lastPosition = ScatteredSources.position
+        }
     }
 
     /// Leaves one sample's worth of each packet that a device has sampled both on ingress and on egress.
@@ -93,6 +98,7 @@ extension SampledTraffic {
     func port(of row: Row) -> Port { ports[portIndex(of: row)] }
     func output(of row: Row) -> Output { Output(agent: agent(of: row), ifIndex: row.output) }
     func origin(of one: SourceObservation) -> TrafficClass.Origin { portClasses[one.portClass].trafficClass.origin }
+    func isInTunnel(_ one: SourceObservation) -> Bool { portClasses[one.portClass].trafficClass.tunnel != .none }
     func sampling(at port: Int) -> IngressPort.Sampling { ports[port].ingressPort.sampling }
 
     /// The packet of the observation's first row.

@@ -81,6 +81,7 @@ extension FlowScan {
             let (ingress, egress) = (table.group(CellOrigin(kind: .ingress)), table.group(CellOrigin(kind: .egress)))
             let groups = sources.kinds.map { $0.isIngress ? ingress : egress }
             terms.origins = OriginColumns(groups: groups.gathered(sources.kindOfRow))
+            switchRules?.correctDirections(of: &terms, in: batch, ingress: ingress)
         case .agent: terms.origins = OriginColumns(groups: agentGroups(hits, of: batch, in: table))
         case .source: terms.origins = dataSources(hits, of: batch, in: table)
         }
