@@ -38,6 +38,8 @@ package struct ASNDatabase: AddressLookup {
         return AutonomousSystem(number: number, organisation: ASNDatabase.organisation(contents, record) ?? "")
     }
 
+    package func network(around address: IPAddress) -> DatabaseNetwork { file.contents.network(around: address) }
+
     /// The organisation of each AS number that has one. Reads all records, which takes long for a large file.
     func organisations() -> [UInt32: String] {
         let contents = file.contents

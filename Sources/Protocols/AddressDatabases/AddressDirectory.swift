@@ -27,8 +27,16 @@ package final class AddressDirectory: Sendable {
         systems?.answer(for: address).map { ($0.number, $0.organisation) }
     }
 
+    package func countryNetwork(around address: IPAddress) -> DatabaseNetwork {
+        countries?.database.network(around: address) ?? .everything
+    }
+
+    package func autonomousSystemNetwork(around address: IPAddress) -> DatabaseNetwork {
+        systems?.database.network(around: address) ?? .everything
+    }
+
     private final class Remembered<Database: AddressLookup>: Sendable {
-        private let database: Database
+        let database: Database
         private let cache: Mutex<AddressCache<Database>>
 
         init(_ database: Database, slotCount: Int) {

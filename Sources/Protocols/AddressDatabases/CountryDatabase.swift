@@ -37,6 +37,8 @@ package struct CountryDatabase: AddressLookup {
         return contents.record(for: address).flatMap { CountryDatabase.country(contents, $0) }
     }
 
+    package func network(around address: IPAddress) -> DatabaseNetwork { file.contents.network(around: address) }
+
     private static func country(_ contents: MaxMindFile, _ record: MaxMindFile.Record) -> Country? {
         func text(_ path: StaticString...) -> String? {
             contents.text(path, of: record).flatMap { $0.isEmpty ? nil : $0 }

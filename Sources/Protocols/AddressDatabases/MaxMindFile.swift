@@ -72,6 +72,21 @@ internal import DataFiles
         }
     }
 
+    /// The addresses around `address` for which `record(for:)` has the same result.
+    func network(around address: IPAddress) -> DatabaseNetwork {
+        let unmapped = address.unmapped
+        var status = MMDB_SUCCESS
+        let result = unsafe unmapped.withSocketAddress { unsafe MMDB_lookup_sockaddr(database, $0, &status) }
+        if status == MMDB_IPV6_LOOKUP_IN_IPV4_DATABASE_ERROR { return DatabaseNetwork(around: address, unmappedLength: 0, record: nil) }
+        guard status == MMDB_SUCCESS else { return DatabaseNetwork(length: address.isIPv6 ? 128 : 32, record: nil) }
+        // In an IPv6 tree, the netmask includes the path to the IPv4 addresses. The search may end on that path.
+        let isIPv6Tree = unsafe database.pointee.metadata.ip_version == 6
+        let pathBits = isIPv6Tree && !unmapped.isIPv6 ? DatabaseNetwork.mappedLength : 0
+        let length = max(0, Int(unsafe result.netmask) - pathBits)
+        let record: UInt32? = unsafe result.found_entry ? result.entry.offset : nil
+        return DatabaseNetwork(around: address, unmappedLength: length, record: record)
+    }
+
     /// Whether one of the records at the start of the data section satisfies `isWanted`.
     func hasRecord(where isWanted: (Record) -> Bool) -> Bool {
         withSection { section in

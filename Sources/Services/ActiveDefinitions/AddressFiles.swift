@@ -103,7 +103,7 @@ extension OUINames: ReplaceableFile {}
 
 /// Several directories, each for a part of the addresses: concurrent look-ups by different executors rarely wait for the same
 /// lock, and each result is cached only once.
-private struct SpreadDirectory: AddressDatabase {
+private struct SpreadDirectory: RangedAddressDatabase {
     private(set) var loaded: DefinitionInputs = []
     private let parts: [AddressDirectory]
     /// A power of two.
@@ -121,9 +121,21 @@ private struct SpreadDirectory: AddressDatabase {
         part(address).autonomousSystem(of: address)
     }
 
+    // Networks are not cached, so any part serves.
+    func countryRange(around address: IPAddress) -> UniformRange { UniformRange(parts[0].countryNetwork(around: address)) }
+
+    func autonomousSystemRange(around address: IPAddress) -> UniformRange {
+        UniformRange(parts[0].autonomousSystemNetwork(around: address))
+    }
+
     private func part(_ address: IPAddress) -> AddressDirectory {
         parts[Int(truncatingIfNeeded: address.stableHash) & (SpreadDirectory.partCount - 1)]
     }
+}
+
+extension UniformRange {
+    /// All addresses without a record have the same result too.
+    fileprivate init(_ network: DatabaseNetwork) { self.init(length: network.length, record: network.record.map { Int($0) } ?? -1) }
 }
 
 private struct ListedVendors: VendorNames {

@@ -36,6 +36,8 @@ package final class AddressGroups: Sendable {
         return place(of: address, &choice).map { String(decoding: labels[$0], as: UTF8.self) }
     }
 
+    func range(around address: IPAddress) -> UniformRange { table.range(around: address) }
+
     func place(of address: IPAddress, _ choice: inout LabelChoice) -> Int? {
         table.lists.label(of: table.labels(of: address), &choice).map { Int($0) }
     }

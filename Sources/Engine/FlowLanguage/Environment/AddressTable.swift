@@ -29,6 +29,14 @@ struct AddressTable: Sendable {
             : v4.longestMatch(high: address.low << 32, low: 0, bits: 32)
     }
 
+    /// The addresses around this one that have the same longest prefix. The record stands for its labels.
+    func range(around address: IPAddress) -> UniformRange {
+        let length: UInt8 =
+            address.isIPv6
+            ? v6.uniformLength(high: address.high, low: address.low) : v4.uniformLength(high: address.low << 32, low: 0)
+        return UniformRange(length: Int(length), record: labels(of: address).identity)
+    }
+
     /// Parses `10.0.0.0/8` or a single address. Host bits are ignored.
     static func prefix(_ text: String) -> (address: IPAddress, length: UInt8)? {
         guard text.utf8.count <= 64 else { return nil }
@@ -99,6 +107,19 @@ struct PrefixTree: Sendable {
             index = Int(PrefixTree.bit(high, low, node.length) ? node.one : node.zero)
         } while index != 0
         return found
+    }
+
+    /// The length of the shortest prefix around the address that contains no longer prefix of the tree.
+    func uniformLength(high: UInt64, low: UInt64) -> UInt8 {
+        var node = nodes[0]
+        while node.zero != 0 || node.one != 0 {
+            let child = Int(PrefixTree.bit(high, low, node.length) ? node.one : node.zero)
+            guard child != 0 else { return node.length + 1 }
+            node = nodes[child]
+            let shared = PrefixTree.sharedBits(high, low, node.high, node.low)
+            guard shared >= node.length else { return shared + 1 }
+        }
+        return node.length
     }
 
     private mutating func add(_ node: Node) -> Int32 {

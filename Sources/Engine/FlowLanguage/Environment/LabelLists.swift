@@ -8,6 +8,9 @@ struct LabelLists: Sendable {
 
         static let none = List(number: -1)
         static func one(_ label: Int32) -> List { List(number: label) }
+
+        /// Equal only for equal lists.
+        var identity: Int { Int(number) }
     }
 
     private struct Cell: BitwiseCopyable {

@@ -70,6 +70,19 @@ struct ValueIndex: Sendable {
         }
     }
 
+    /// The prefixes that have a label; nil if there are none.
+    var prefixes: AddressTable? { networks.isEmpty ? nil : networks }
+
+    /// The single IP addresses that have a label.
+    var addresses: [IPAddress] {
+        entries.compactMap { entry in
+            let start = Int(entry.start), byteCount = Int(entry.byteCount)
+            guard bytes[start] == PackedKey.addressTag(byteCount: byteCount - 1) else { return nil }
+            // Any bytes are valid values.
+            return PackedKey.ipAddress(unsafe bytes.span.bytes.extracting(start..<start + byteCount))
+        }
+    }
+
     private func labels(of packed: borrowing FixedBytes) -> LabelLists.List {
         let hash = packed.hash(seed: seed)
         var slot = Int(truncatingIfNeeded: hash) & (slots.count - 1)

@@ -242,7 +242,7 @@ extension Program {
     }
 
     /// The keys of a field, or of an `or:` of fields; nil for other expressions.
-    fileprivate func fields(of op: Op) -> [Op]? {
+    func fields(of op: Op) -> [Op]? {
         guard op.code == .or else { return PacketField(op) == nil ? nil : [op] }
         let all = operands(of: op).map(fields)
         return all.contains { $0 == nil } ? nil : all.flatMap { $0 ?? [] }

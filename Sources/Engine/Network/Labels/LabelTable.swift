@@ -36,6 +36,7 @@ package struct LabelTable: Equatable, Sendable {
     }
 
     /// That of the agent with this address, or else of the host's access port, its VLAN, or a prefix.
+    /// ``labeledPrefixes(past:)`` must list the keys of all tables that this and its dated form read.
     package func label(_ name: String, ofAddress address: IPAddress) -> String? {
         if let value = devices[address]?.labels[name] { return value }
         guard !isAmbiguous(name, at: address) else { return nil }

@@ -23,6 +23,7 @@ package struct PrefixLabels: Equatable, Sendable {
         }
     }
 
+    var count: Int { entries.count }
     package var all: [(prefix: AddressPrefix, labels: LabelSet)] { entries.map { ($0.prefix, $0.labels) } }
 
     func label(_ name: String, of address: IPAddress) -> String? {

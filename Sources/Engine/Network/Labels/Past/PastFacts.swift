@@ -63,6 +63,10 @@ package struct DatedLabel: Hashable, Sendable {
         }
     }
 
+    var datedPrefixes: [AddressPrefix] {
+        (prefixes ?? [:]).flatMap { length, table in table.keys.compactMap { AddressPrefix($0, length: length) } }
+    }
+
     package func value(ofPort port: LabelTable.AccessPort?) -> Dated<String?> {
         guard let port, let device = devices[port.agent] else { return Dated(nil) }
         return device[port.ifIndex]

@@ -34,7 +34,7 @@ struct ChoiceEvaluator {
                 return codes
             }
         case .conditional(let condition, let first, let second):
-            let test = TermEvaluator<UInt32>(condition.subject, context) {
+            let test = TermEvaluator<UInt32>(condition.subject, context, readBy: condition.readers) {
                 context.interpreter.isTrue(condition, in: $0) ? 1 : 0
             }
             let ifTrue = ChoiceEvaluator(first, context, code)

@@ -1,5 +1,5 @@
 // An `EndKey` that a filter compares. It reads many fields, so its value is computed once for each row, however many
-// comparisons there are. Each of those then runs once for each distinct value.
+// comparisons there are. Each of those then runs once for each distinct value, or range of addresses.
 
 internal import Bytes
 internal import FlowLanguage
@@ -9,7 +9,7 @@ final class ComparedEndKey {
     private let context: TermContext
     private let evaluate: (PartRows) throws -> Vector
     /// Numbers the distinct ``ValueCodes``, which are valid in one generation.
-    private var values = TupleNumbering(width: 1)
+    private var values: InputNumbering
     private var generation: Int?
     /// By the index of the comparison, and then by the number of the value.
     private var results: [Int: [Bool]] = [:]
@@ -22,10 +22,11 @@ final class ComparedEndKey {
     /// Beyond this, the values and their results are discarded after the current rows.
     private static let retainedBytesMax = 4 << 20
 
-    init(_ key: EndKeyTerm, _ context: TermContext) {
+    init(_ key: EndKeyTerm, comparisons: [FilterTerm], _ context: TermContext) {
         let dictionary: ValueCodes = context.inputs.codes
         let code: (RawSpan) -> UInt32 = { dictionary.code(of: $0) }
         self.context = context
+        values = InputNumbering(readers: [Set(comparisons.flatMap(context.compiled.readers(ofEndKeyOf:)))], context)
         if let choices = ChoiceEvaluator(ofKey: key.choice, context, code: code) {
             evaluate = choices.evaluate
         } else {
@@ -38,7 +39,7 @@ final class ComparedEndKey {
         numbers = []
         let isFull: Bool = values.byteCount + values.count * results.count > Self.retainedBytesMax
         guard isFull || generation != context.inputs.codes.generation else { return }
-        values = TupleNumbering(width: 1)
+        values.removeAll(width: 1)
         results = [:]
         generation = context.inputs.codes.generation
     }

@@ -39,11 +39,14 @@ struct FilterEvaluator {
         cache = isSearch && terms.comparisons.allSatisfy(\.subject.readsOnlyItsPart) ? context.cache : nil
         firstState = Self.state(terms.firstStep)
         dependsOnlyOnHeader = terms.comparisons.map(\.subject).allSatisfy(context.dependsOnlyOnHeader)
-        let endKeys: [ComparedEndKey] = terms.comparedEndKeys.map { ComparedEndKey($0, context) }
+        let endKeys: [ComparedEndKey] = terms.comparedEndKeys.enumerated().map { index, key in
+            ComparedEndKey(key, comparisons: terms.comparisons.filter { $0.endKey == index }, context)
+        }
         self.endKeys = endKeys
         func method(of term: FilterTerm) -> Method {
             if let index = term.endKey { return .byValue(endKeys[index]) }
-            return .byInputs(TermEvaluator(term.subject, context) { context.interpreter.isTrue(term, in: $0) })
+            return .byInputs(
+                TermEvaluator(term.subject, context, readBy: term.readers) { context.interpreter.isTrue(term, in: $0) })
         }
         comparisons = terms.comparisons.map { term in
             var comparison = Comparison(

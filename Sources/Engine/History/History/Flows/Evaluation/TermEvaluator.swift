@@ -1,5 +1,5 @@
 // Evaluates one term of a definition for many rows. The interpreter runs once for each distinct combination of the
-// term's inputs, and all other rows look its result up.
+// term's inputs, and all other rows look its result up. The addresses of a range count as one; see `InputNumbering`.
 
 internal import Bytes
 internal import FlowLanguage
@@ -12,6 +12,7 @@ internal import Workloads
 final class TermContext {
     let inputs: InputColumns
     let interpreter: TermInterpreter
+    let addressTables: AddressTables
     /// nil if the scan computes everything anew.
     let cache: ColumnCache?
     private(set) lazy var hosts = HostCodes(HostLookup(compiled, past: facts), codes: inputs.codes)
@@ -19,7 +20,7 @@ final class TermContext {
     let traitsDigest: Int
     private(set) lazy var labelDigest = hashLabels()
     private let labels: LabelTable, facts: PastFacts?
-    private let compiled: CompiledFlow
+    let compiled: CompiledFlow
     private let cells: CellTable
     /// The size of the results that all terms retain.
     fileprivate var retainedBytes = 0
@@ -38,6 +39,7 @@ final class TermContext {
         interpreter = TermInterpreter(
             flow.compiled.bound(to: names), routes: context.routes, workloads: context.workloads,
             labels: labels, past: facts)
+        addressTables = AddressTables(flow.compiled, workloads: context.workloads, labels: labels, past: facts)
         let traitChanges: Set<Int64> = flow.scan.definition.traits?.changeTimes ?? []
         factChanges = traitChanges.union(selection.facts?.keyChangeTimes ?? []).sorted()
         compiled = flow.compiled
@@ -114,7 +116,8 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     let term: FlowTerm
     private let context: TermContext
     private let interpret: (_ sample: RawSpan) -> Result
-    private var known = TupleNumbering(width: 0)
+    private let readers: Set<AddressReader>
+    private var known: InputNumbering
     /// By the number of the inputs.
     private var results: [Result] = []
     /// The generation of the value codes in the cached results.
@@ -128,14 +131,18 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     private lazy var ignoresIfIndex = term.portLabel.map(context.isLabelOfDevices) ?? false
     private var retainedBytes = 0 { didSet { context.retainedBytes += retainedBytes - oldValue } }
 
+    /// - Parameter readers: what `interpret` reads of the term's value, if that is an address.
     init(
-        _ term: FlowTerm, _ context: TermContext, readsTime: Bool = false,
+        _ term: FlowTerm, _ context: TermContext, readBy readers: Set<AddressReader> = [.entire],
+        readsTime: Bool = false,
         interpret: @escaping (_ sample: RawSpan) -> Result
     ) {
         self.readsTime = readsTime
         self.term = term
         self.context = context
         self.interpret = interpret
+        self.readers = readers
+        known = InputNumbering(readers: context.compiled.readers(ofInputsOf: term, readBy: readers), context)
     }
 
     var dependsOnlyOnHeader: Bool { context.dependsOnlyOnHeader(term) }
@@ -183,7 +190,7 @@ final class TermEvaluator<Result: BitwiseCopyable> {
 
     private func correct(_ found: inout [Result], at positions: Vector, of rows: PartRows) throws {
         guard !positions.isEmpty else { return }
-        let evaluator = byTime ?? TermEvaluator(term, context, readsTime: true, interpret: interpret)
+        let evaluator = byTime ?? TermEvaluator(term, context, readBy: readers, readsTime: true, interpret: interpret)
         byTime = evaluator
         for (position, result) in zip(positions, try evaluator.evaluate(rows.subset(positions))) {
             found[Int(position)] = result
@@ -197,7 +204,7 @@ final class TermEvaluator<Result: BitwiseCopyable> {
     }
 
     private func forget(width: Int) {
-        known = TupleNumbering(width: width)
+        known.removeAll(width: width)
         results = []
         isChanging = []
         retainedBytes = 0

@@ -17,7 +17,8 @@ final class ValueCodes {
     /// The code of the number 0. The numbers below 65,536 follow.
     static var firstNumber: UInt32 { 1 << 16 }
     private static var firstAddress: UInt32 { 2 << 16 }
-    private static var firstOther: UInt32 { 1 << 31 }
+    /// The code of the first value that has no prefix, such as a text.
+    static var firstOther: UInt32 { 1 << 31 }
     /// Texts are small up to one part in so many of the limit.
     private static var smallShare: Int { 16 }
     /// Further addresses are stored like texts.
@@ -86,10 +87,26 @@ final class ValueCodes {
             dictionary.pack(number, suffix: suffix, into: &scratch)
             return scratch.withBytes(self.code)
         }
+        guard dictionary.count < numbers.count else { return zip(numbers, suffixes).map(code) }
         let hasRoom = prefixes.count + dictionary.count <= Self.prefixCountMax
-        guard hasRoom, dictionary.count < numbers.count else { return zip(numbers, suffixes).map(code) }
-        let firsts = Vector(count: dictionary.count) { code(UInt32($0), suffix: 0) }
-        return firsts.clampedLookUp(numbers).combined(with: suffixes) { $0 == Self.absent ? $0 : $0 | $1 & 0xFFFF }
+        let firsts = Vector(count: dictionary.count) { number in
+            hasRoom ? code(UInt32(number), suffix: 0) : knownFirstCode(UInt32(number), of: dictionary)
+        }
+        var found = firsts.clampedLookUp(numbers).combined(with: suffixes) { $0 == Self.absent ? $0 : $0 | $1 & 0xFFFF }
+        guard !hasRoom else { return found }
+        // The remaining room is for the prefixes that these rows have.
+        for row in found.indices(in: Self.firstOther...UInt32.max) {
+            found[Int(row)] = code(numbers[code: row], suffix: suffixes[code: row])
+        }
+        return found
+    }
+
+    /// `firstOther` if the prefix has no code yet.
+    private func knownFirstCode(_ number: UInt32, of dictionary: AddressPrefixes) -> UInt32 {
+        dictionary.pack(number, suffix: 0, into: &scratch)
+        guard scratch.count > 0 else { return Self.absent }
+        let known: Int? = scratch.withBytes { prefixes.number(of: $0.extracting(droppingLast: 2), CellOrigin()) }
+        return known.map { Self.firstAddress + UInt32($0) << 16 } ?? Self.firstOther
     }
 
     /// - Parameter isWanted: for each 16-bit suffix of an address.
