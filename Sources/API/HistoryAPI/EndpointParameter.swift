@@ -1,10 +1,14 @@
 // The parameter `endpoint`, with which a label selector means the traffic from or to what it matches.
 
 internal import APISupport
+internal import Bytes
 internal import Definitions
+internal import Facts
 internal import HTTPRouter
+internal import JSON
 internal import Labels
 internal import Monitors
+internal import NetworkModel
 internal import ResponseCodes
 
 extension Route.Parameter {
@@ -28,10 +32,11 @@ extension LabelResolver {
         let selector = try request.labelSelector()
         guard !selector.isEmpty else { return nil }
         let current = try await self.table(for: request)
+        var table = await monitor.table(withSharedAddressesDuring: interval) ?? current
+        try await addPastAddresses(of: selector, during: interval, to: &table, request)
         let impliesEndpoint: Bool =
-            try requested == nil && !request.isSet("dropped") && EndpointFilter.selectsAddresses(selector, in: current)
+            try requested == nil && !request.isSet("dropped") && EndpointFilter.selectsAddresses(selector, in: table)
         guard let endpoint = impliesEndpoint ? .either : requested else { return nil }
-        let table = await monitor.table(withSharedAddressesDuring: interval) ?? current
         let translation = EndpointFilter(selector, in: table)
         guard !translation.selectsOnlyTransit else {
             request.warnings.add(
@@ -45,5 +50,38 @@ extension LabelResolver {
                 .sharedAddress, "hosts in several VLANs share addresses, so traffic to them may be missing")
         }
         return (translation, endpoint)
+    }
+
+    /// Adds the selected labels that rules gave to prefixes, VLANs and VNIs during the interval. The table only decides
+    /// the form of the filter: the scan reads the labels of each time.
+    private func addPastAddresses(
+        of selector: LabelSelector, during interval: Range<Int64>, to table: inout LabelTable, _ request: RouteRequest
+    ) async throws {
+        let applied: [AppliedRule] = monitor.currentFacts()?.log.appliedRules ?? []
+        let active: [JSONValue] = applied.filter { $0.periods.contains { $0.overlaps(interval) } }.map(\.rule)
+        for condition in selector.conditions where !condition.values.matches(nil) {
+            let rules: [LabelRule] = active.compactMap(condition.addressRule)
+            guard !rules.isEmpty, let network = try await past(of: request, during: interval).network else { continue }
+            let ofSwitches: [String?] = network.values(of: condition.name).devices.values.flatMap(\.device.values)
+            guard !ofSwitches.contains(where: { condition.values.matches($0) }) else { continue }
+            var prefixes: [AddressPrefix: LabelSet] = [:]
+            for (prefix, labels) in table.prefixes.all { prefixes[prefix] = labels }
+            for rule in rules {
+                let value: String? = rule.labels[condition.name]
+                for prefix in rule.prefixes { prefixes[prefix, default: [:]][condition.name] = value }
+                for segment in rule.segments { table.segments[segment, default: [:]][condition.name] = value }
+            }
+            table.prefixes = PrefixLabels(prefixes)
+        }
+    }
+}
+
+extension LabelSelector.Condition {
+    /// nil unless the rule gives a matching value to prefixes, VLANs or VNIs.
+    fileprivate func addressRule(_ json: JSONValue) -> LabelRule? {
+        guard let members = json.object, values.matches(members["labels"]?.object?[name]?.text) else { return nil }
+        guard ["prefixes", "vlans", "vnis"].contains(where: { members[$0] != nil }) else { return nil }
+        var warnings: [DefinitionWarning] = []
+        return try? LabelRule(json: json, &warnings)
     }
 }

@@ -232,6 +232,9 @@ def test_inputs_of_mitigation(directory):
             server.ask("/topology/json", "PUT", STRANGER, topology).status,
             204,
         )
+        rate = '{"switches":["a"],"labels":{"sampling_rate":"4000000000"}}'
+        site = '{"switches":["a"],"labels":{"site":"a"}}'
+        equal("and so are stated rates", server.ask("/label/rate/json", "PUT", STRANGER, rate).status, 204)
         protect("automatic")
         equal(
             "the protected group cannot be created", server.ask("/group/site/json", "PUT", STRANGER, wide).status, 401
@@ -247,6 +250,11 @@ def test_inputs_of_mitigation(directory):
             ("DELETE", "/group/site/json", None),
             ("PUT", "/topology/json", topology),
             ("DELETE", "/topology/json", None),
+            ("PUT", "/label/new/json", rate),
+            ("PUT", "/label/rate/json", site),
+            ("DELETE", "/label/rate/json", None),
+            ("PUT", "/label/json", f'{{"new":{rate}}}'),
+            ("POST", "/label/json", f'{{"rate":{site}}}'),
         ]:
             answer = server.ask(path, method, STRANGER, body)
             check(
@@ -254,6 +262,11 @@ def test_inputs_of_mitigation(directory):
                 answer.status == 401 and "protect because" in answer.text,
                 answer.text,
             )
+        for rules in [f'"new":{rate}', f'"rate":{site}']:
+            answer = server.ask("/definitions/json", "PUT", STRANGER, f'{{"labels":{{{rules}}}}}')
+            check("a document needs protect too", answer.status == 403 and "role protect" in answer.text, answer.text)
+        equal("other labels are open", server.ask("/label/site/json", "PUT", STRANGER, site).status, 204)
+        equal("the token changes a rate", server.ask("/label/new/json", "PUT", bearer(token), rate).status, 204)
         equal("the group is unchanged", server.json("/group/site/json"), {"web": ["192.0.2.0/24"]})
         equal("other groups are open, as released", server.ask("/group/other/json", "PUT", STRANGER, wide).status, 204)
 

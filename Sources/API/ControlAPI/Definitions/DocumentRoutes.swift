@@ -66,7 +66,7 @@ struct DocumentRoutes: Sendable {
         let makePlan = { @Sendable (declared: DeclaredDefinitions) throws -> DefinitionPlan in
             do {
                 let plan = try declared.plan(applying: text, prunes: prunes, resumesMitigation: resumes)
-                try authorize(plan.withSecrets + (applies ? plan.changed : []), in: plan.old, for: request.caller)
+                try authorize(plan.withSecrets + (applies ? plan.changed : []), in: plan, for: request.caller)
                 try check(plan, seen: seen, request)
                 for (id, definition, _) in plan.parsed { try ownNames?.check(definition, of: id, replacing: plan.old) }
                 return plan
@@ -105,9 +105,10 @@ struct DocumentRoutes: Sendable {
         }
     }
 
-    private func authorize(_ ids: [DefinitionID], in set: DefinitionSet, for caller: Caller) throws {
-        guard let denied = ids.first(where: { !caller.has($0.roleToChange(in: set)) }) else { return }
-        let role = denied.roleToChange(in: set).rawValue
+    private func authorize(_ ids: [DefinitionID], in plan: DefinitionPlan, for caller: Caller) throws {
+        let denied = ids.first { !caller.has($0.roleToChange(from: plan.old, to: plan.new)) }
+        guard let denied else { return }
+        let role = denied.roleToChange(from: plan.old, to: plan.new).rawValue
         throw HTTPProblem(
             403, "\(denied.title): changing it, or comparing its secrets, needs the role \(role)", code: .roleRequired,
             parameters: ["role": "\(role)"])
@@ -141,7 +142,7 @@ struct DocumentRoutes: Sendable {
         for id in plan.changed {
             request.auditedParts.add(
                 id.kind.path + (id.kind.isOnlyOne ? "" : "/" + id.name) + "/json",
-                needing: id.roleToChange(in: plan.old),
+                needing: id.roleToChange(from: plan.old, to: plan.new),
                 previous: plan.old.audited(id.kind, name: id.name), current: plan.new.audited(id.kind, name: id.name))
         }
     }

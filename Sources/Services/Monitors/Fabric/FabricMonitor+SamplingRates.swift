@@ -28,7 +28,7 @@ extension FabricMonitor {
         let findings: [RateFinding] = try await queries.gather(query, at: instant)
         // The leader term may have ended meanwhile.
         guard persistence.isLoaded else { return }
-        rateCorrections.note(findings, at: instant.nanoseconds)
+        rateCorrections.note(findings, at: instant.nanoseconds, uptime: clock.elapsed())
         tracker.note(findings, at: instant.nanoseconds)
         mismatchStarts.withLock { [starts = report.mismatchStarts] in $0 = starts }
         publishRateCorrections()

@@ -16,6 +16,11 @@ struct RateCorrectionLog {
     /// Corrections that end by this time have been dropped. Unit: nanoseconds since the Unix epoch.
     private var horizon: Int64 = 0
     private var unwritten: Set<String> = []
+    /// By `activeID`: the leader's uptime at which an active decision was first missing from the findings.
+    private var unreportedSince: [String: Duration] = [:]
+
+    /// An active decision ends after this time without a report, so that a replacement switch does not inherit it.
+    private static let unreportedTimeMax: Duration = .seconds(3600)
 
     /// Beyond this number the oldest ones are dropped.
     private static let countMax: Int = 20_000
@@ -30,7 +35,7 @@ struct RateCorrectionLog {
         order()
     }
 
-    mutating func note(_ findings: [RateFinding], at now: Int64) {
+    mutating func note(_ findings: [RateFinding], at now: Int64, uptime: Duration) {
         let stated: Set<String> = Set(findings.filter { $0.state == .stated }.map(\.current.subject))
         let open: [RateFinding] = findings.filter { $0.state == .suspected && !stated.contains($0.current.subject) }
         suspected = open.flatMap { $0.earlier + [$0.current.continued] }
@@ -39,7 +44,27 @@ struct RateCorrectionLog {
             for correction in finding.earlier where add(correction) { hasChanged = true }
             if follow(finding, at: now) { hasChanged = true }
         }
+        if endUnreported(among: findings, uptime: uptime) { hasChanged = true }
         if hasChanged { order() }
+    }
+
+    /// It measures uptime, because no shard can report while Weir is stopped.
+    /// - Returns: whether a decision has ended.
+    private mutating func endUnreported(among findings: [RateFinding], uptime: Duration) -> Bool {
+        let reported: Set<String> = Set(findings.filter { $0.state != .suspected }.map(\.current.activeID))
+        let previous: [String: Duration] = exchange(&unreportedSince, with: [:])
+        var hasEnded: Bool = false
+        for id in active.map(\.activeID) where !reported.contains(id) {
+            let since: Duration = previous[id] ?? uptime
+            guard uptime - since >= Self.unreportedTimeMax else {
+                unreportedSince[id] = since
+                continue
+            }
+            if let known = byID[id] { _ = add(known) }
+            store(nil, as: id)
+            hasEnded = true
+        }
+        return hasEnded
     }
 
     /// - Returns: whether it is new.
