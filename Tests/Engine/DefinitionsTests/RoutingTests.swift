@@ -134,6 +134,7 @@ import Testing
 
     @Test(arguments: [
         ("{match:{protocol:6},then:{'traffic-rate':0}}", false),
+        ("{match:{protocol:6},then:{communities:'128:6:0'}}", false),
         ("{match:{protocol:'!=17',version:6},then:{'traffic-rate':'0.0'}}", false),
         ("{match:{protocol:6},then:{'traffic-rate':0},force:true}", true),
         ("{match:{protocol:6,destination:'0.0.0.0/0'},then:{'traffic-rate':0}}", true),

@@ -12,6 +12,7 @@ package struct RuleDefinition: DefinitionValue, Hashable {
     /// As they were written.
     private let match: [Member]
     private let then: [Member]
+    private let discards: Bool
 
     private struct Member: Hashable {
         let name: String
@@ -41,6 +42,7 @@ package struct RuleDefinition: DefinitionValue, Hashable {
         }
         self.match = matched
         self.then = done
+        discards = attributes.extendedCommunities.contains(where: Self.isDiscard)
         announcement = Announcement(rule: packets, attributes)
         guard announcement.fitsMessage else {
             throw DefinitionError(.limitExceeded, at: "", "the rule is too large for one UPDATE message")
@@ -54,12 +56,15 @@ package struct RuleDefinition: DefinitionValue, Hashable {
         !terms.isForced && !match.contains { ["destination", "source"].contains($0.name) }
     }
 
+    /// The action `traffic-rate` with a rate of 0, which a rule can also have among its `communities`.
+    private static func isDiscard(_ community: UInt64) -> Bool {
+        community >> 48 == 0x8006 && Float(bitPattern: UInt32(truncatingIfNeeded: community)) == 0
+    }
+
     /// Whether it lacks an address and would discard all TCP, which includes the sessions that could undo it.
     package var isWithheld: Bool {
         guard lacksAddress, match.allSatisfy({ ["protocol", "version"].contains($0.name) }) else { return false }
-        guard then.contains(where: { $0.name == PacketAction.rate.rawValue && Float($0.text) == 0 }) else {
-            return false
-        }
+        guard discards else { return false }
         var packets = PacketMatch(isIPv6: false)
         for member in match where member.name == "protocol" { try? packets.set(.protocol, to: member.text) }
         return packets.admits(protocol: 6)
