@@ -159,3 +159,17 @@ def test_hairpins_count_once_per_switch(directory):
     network.receive("router", 2, frame(2, 9, 64, ("10.2.0.1", "10.3.0.1")), output=2, times=2 * TIMES)
     with replayed(network.write(directory / "router.pcap")) as server:
         equal("the row", server.json("/history/flows/ALL/json?value=frames&keys=agent")["flows"][0]["total"], 2 * UNIT)
+
+
+def test_a_row_that_only_egress_samples_have(directory):
+    """Port 1 samples on ingress without naming the output, port 3 does not sample, and the uplink does on egress."""
+    network = Network()
+    for host in 1, 3:
+        header = frame(host, 9, 64, (f"10.1.0.{host}", "10.2.0.1"))
+        if host == 1:
+            network.receive("leaf", host, header, output=0, times=TIMES)
+        send(network, "leaf", host, 49, header)
+    with replayed(network.write(directory / "leaf.pcap")) as server:
+        for keys in "agent", "agent,outputifindex":
+            result = server.json(f"/history/flows/ALL/json?value=frames&keys={keys}")
+            equal(keys, result["flows"][0]["total"], 2 * UNIT)

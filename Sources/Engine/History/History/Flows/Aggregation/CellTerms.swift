@@ -72,7 +72,8 @@ extension FlowScan {
 
     /// For a scan without counting rules.
     /// - Parameter hits: nil for all.
-    func terms(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> CellTerms {
+    /// - Returns: the terms of all hits, and then those of the hits that count in a second cell.
+    func terms(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> [CellTerms] {
         var terms = CellTerms(hits: hits, values: batch.values.selected(hits))
         switch grouping {
         case .none: break
@@ -81,11 +82,11 @@ extension FlowScan {
             let (ingress, egress) = (table.group(CellOrigin(kind: .ingress)), table.group(CellOrigin(kind: .egress)))
             let groups = sources.kinds.map { $0.isIngress ? ingress : egress }
             terms.origins = OriginColumns(groups: groups.gathered(sources.kindOfRow))
-            switchRules?.correctDirections(of: &terms, in: batch, ingress: ingress)
+            if let switchRules { return switchRules.correctingDirections(of: terms, in: batch, ingress: ingress) }
         case .agent: terms.origins = OriginColumns(groups: agentGroups(hits, of: batch, in: table))
         case .source: terms.origins = dataSources(hits, of: batch, in: table)
         }
-        return terms
+        return [terms]
     }
 
     private func agentGroups(_ hits: Vector?, of batch: HitBatch, in table: CellTable) -> Vector {

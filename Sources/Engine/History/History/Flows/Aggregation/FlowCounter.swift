@@ -113,7 +113,7 @@ final class FlowCounter {
         if let observer { return observer(hits, batch) }
         if let rows { return rows.add(shares(hits, of: batch), of: batch, codes) }
         if let rowDeduplicator { return rowDeduplicator.count(hits, of: batch, in: cells) { add($0, of: $1) } }
-        for terms in deduplicator?.terms(hits, of: batch, in: cells) ?? [scan.terms(hits, of: batch, in: cells)] {
+        for terms in deduplicator?.terms(hits, of: batch, in: cells) ?? scan.terms(hits, of: batch, in: cells) {
             add(terms, of: batch)
         }
     }
@@ -122,7 +122,7 @@ final class FlowCounter {
     private func shares(_ hits: Vector?, of batch: HitBatch) -> CellTerms {
         var packets = batch
         packets.values = .integers(Vector(repeating: 1, count: batch.count))
-        return deduplicator?.terms(hits, of: packets, in: cells).first ?? scan.terms(hits, of: packets, in: cells)
+        return deduplicator?.terms(hits, of: packets, in: cells).first ?? scan.terms(hits, of: packets, in: cells)[0]
     }
 
     private func add(_ all: CellTerms, of batch: HitBatch) {

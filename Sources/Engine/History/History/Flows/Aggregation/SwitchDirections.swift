@@ -1,5 +1,5 @@
 // Corrects the two sums of the mode `direction`, so that the larger one has each packet of a switch once. An egress
-// sample that no ingress sample repeats is added to those, and a hairpin that is sampled twice counts half.
+// sample that no ingress sample repeats counts in both, and a hairpin that is sampled twice counts half.
 
 internal import Bytes
 internal import PacketCounting
@@ -23,10 +23,12 @@ extension CountingSchedule {
     }
 
     /// - Parameter ingress: the group of the cells for ingress samples.
-    func correctDirections(of terms: inout CellTerms, in batch: HitBatch, ingress: UInt32) {
+    func correctingDirections(of all: CellTerms, in batch: HitBatch, ingress: UInt32) -> [CellTerms] {
+        var terms: CellTerms = all
         let sources: SampleSources = batch.sources.selected(terms.hits)
         let arrivals: [Int64] = batch.datagrams.arrivals.gathered(batch.datagramOfHit.selected(terms.hits))
         var hairpins: [Int] = []
+        var unrepeated = Vector()
         var current = CountingPeriod(0..<0, CountingRules())
         let hits: Vector? = terms.hits
         batch.forEachAgent(of: hits) { index, positions in
@@ -41,13 +43,19 @@ extension CountingSchedule {
                 }
                 let source: SampleSource = sources[position]
                 let port = IngressPort(source: source.dataSource, isIngress: source.isIngress, input: source.input)
-                if egressOnly.includes(port) { terms.origins?.groups[position] = ingress }
+                if egressOnly.includes(port) { unrepeated.append(UInt32(position)) }
                 if exceptions.isSampledTwice(at: port, output: source.output) { hairpins.append(position) }
             }
         }
-        guard !hairpins.isEmpty else { return }
-        var values: [Double] = terms.values.doubles
-        for position in hairpins { values[position] /= 2 }
-        terms.values = .numbers(values)
+        if !hairpins.isEmpty {
+            var values: [Double] = terms.values.doubles
+            for position in hairpins { values[position] /= 2 }
+            terms.values = .numbers(values)
+        }
+        guard !unrepeated.isEmpty else { return [terms] }
+        // They stay in the egress sum too: a row by the output port may have none of the ingress samples.
+        var added: CellTerms = terms.subset(unrepeated)
+        added.origins = OriginColumns(groups: Vector(repeating: ingress, count: unrepeated.count))
+        return [terms, added]
     }
 }
