@@ -12,6 +12,7 @@ struct ReportQueue: Sendable {
     private var waiting: [(number: UInt64, bytes: [UInt8])] = []
     /// The records in dropped reports that the leader has not been informed of.
     private var eventsLost: UInt64 = 0, flowsLost: UInt64 = 0
+    private var gaps = Outbox.Gaps()
     private var last: UInt64 = 0
     /// The highest number sent on the current stream.
     private var sent: UInt64 = 0
@@ -31,6 +32,9 @@ struct ReportQueue: Sendable {
         guard let outbox = try? EncodedMessage(bytes: bytes).decode(Outbox.self) else { return }
         eventsLost &+= outbox.eventsLost &+ UInt64(outbox.events.count)
         flowsLost &+= outbox.flowsLost &+ UInt64(outbox.flows.count)
+        gaps.formUnion(outbox.gaps)
+        if !outbox.events.isEmpty { gaps.inEvents = true }
+        if outbox.flows.contains(where: \.isLogged) { gaps.inFlows = true }
     }
 
     /// Called for a new stream: the leader may not have received what was sent on the old one.
@@ -38,8 +42,9 @@ struct ReportQueue: Sendable {
 
     mutating func takeUnsent() -> [(number: UInt64, bytes: [UInt8])] {
         if eventsLost > 0 || flowsLost > 0, waiting.count < ReportQueue.countMax {
-            add(Outbox(eventsLost: eventsLost, flowsLost: flowsLost).encoded(.tagged))
+            add(Outbox(eventsLost: eventsLost, flowsLost: flowsLost, gaps: gaps).encoded(.tagged))
             (eventsLost, flowsLost) = (0, 0)
+            gaps = Outbox.Gaps()
         }
         defer { sent = last }
         return waiting.filter { $0.number > sent }

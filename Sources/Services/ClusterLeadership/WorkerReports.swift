@@ -43,7 +43,7 @@ struct WorkerReports {
             return false
         }
         if membership.mayReport(join.name) {
-            sequencer.add(outbox, loss: RecordLoss(countedIn: outbox, loggedFlows: reported.flows), taken: taken)
+            sequencer.add(outbox, taken: taken)
             return true
         }
         logger.info(

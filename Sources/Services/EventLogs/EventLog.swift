@@ -52,7 +52,7 @@ package struct EventLog: EventSink {
     package func fresh(_ outbox: Outbox) -> Outbox {
         Outbox(
             events: recentEvents.new(outbox.events), flows: recentFlows.new(outbox.flows), eventsLost: outbox.eventsLost,
-            flowsLost: outbox.flowsLost)
+            flowsLost: outbox.flowsLost, gaps: outbox.gaps)
     }
 
     /// Adds new records on the leader.

@@ -33,10 +33,9 @@ package struct RecordLoss: Hashable, Sendable {
     }
 
     /// An outbox counts its lost records without their names.
-    /// - Parameter loggedFlows: the definitions with `log`. The count includes records that are only exported.
-    package init(countedIn outbox: Outbox, loggedFlows: LostSubjects = .unknown) {
-        events = outbox.eventsLost > 0 ? .unknown : .nothing
-        flows = outbox.flowsLost > 0 ? loggedFlows : .nothing
+    package init(countedIn outbox: Outbox) {
+        events = outbox.gaps.inEvents ? .unknown : .nothing
+        flows = outbox.gaps.inFlows ? .unknown : .nothing
     }
 
     package var isEmpty: Bool { events == .nothing && flows == .nothing }

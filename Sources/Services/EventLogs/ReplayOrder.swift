@@ -9,6 +9,7 @@ package final class ReplayOrder: EventSink {
     private struct Held {
         var events: [ThresholdEvent] = [], flows: [FlowRecord] = []
         var eventsLost: UInt64 = 0, flowsLost: UInt64 = 0
+        var gaps = Outbox.Gaps()
     }
 
     private let log: EventLog
@@ -26,6 +27,7 @@ package final class ReplayOrder: EventSink {
             held?.flows += outbox.flows
             held?.eventsLost &+= outbox.eventsLost
             held?.flowsLost &+= outbox.flowsLost
+            held?.gaps.formUnion(outbox.gaps)
             return held.map { $0.events.count + $0.flows.count }
         }
         guard let count else { return log.accept(outbox, of: shard) }
@@ -49,7 +51,9 @@ package final class ReplayOrder: EventSink {
                 )
             }
             log.accept(
-                Outbox(events: events, flows: flows, eventsLost: all.eventsLost, flowsLost: all.flowsLost), of: 0)
+                Outbox(
+                    events: events, flows: flows, eventsLost: all.eventsLost, flowsLost: all.flowsLost, gaps: all.gaps),
+                of: 0)
         }
     }
 }

@@ -52,6 +52,17 @@ import Testing
         }
     }
 
+    @Test func countsWithoutAGapFailNoPoll() async throws {
+        try await withAPI { api in
+            api.events.accept(Outbox(events: [event("x")], flows: [flow("f")]), of: 0)
+            api.events.accept(Outbox(eventsLost: 1, flowsLost: 1, gaps: Outbox.Gaps()), of: 0)
+            #expect(try await api.ask(.call, "/events/json?eventID=0").objects.isEmpty)
+            #expect(try await api.ask(.call, "/flows/json?flowID=0").objects.isEmpty)
+            #expect(api.events.events.nextID == 1 && api.events.flows.nextID == 1)
+            #expect(api.events.events.counters.lost == 1 && api.events.flows.counters.lost == 1)
+        }
+    }
+
     @Test func membersOfFlows() async throws {
         try await withAPI { api in
             api.events.events.append([event("x", key: "1,2", values: [1, 2.5]), event("y", key: "")])

@@ -31,6 +31,14 @@ import Wire
         queue.taken(upTo: queue.takeUnsent().last?.number ?? 0)
         #expect(queue.takeUnsent().map(\.bytes) == [Outbox(eventsLost: 10).encoded(.tagged)])
     }
+
+    @Test func droppedCountsWithoutAGapLeaveNone() {
+        var queue = ReportQueue()
+        let report = Outbox(eventsLost: 1, flowsLost: 1, gaps: Outbox.Gaps()).encoded(.tagged)
+        for _ in 0...ReportQueue.countMax { queue.add(report) }
+        queue.taken(upTo: queue.takeUnsent().last?.number ?? 0)
+        #expect(queue.takeUnsent().map(\.bytes) == [report])
+    }
 }
 
 @Suite struct PeerAddressTests {

@@ -290,6 +290,7 @@ import Testing
         let outbox = sender.shard.takeOutbox()
         #expect(outbox.events.count == 65_536)
         #expect(outbox.eventsLost == 35_000 + 70_000 - 65_536)
+        #expect(outbox.gaps.inEvents && !outbox.gaps.inFlows)
         #expect(sender.shard.takeOutbox().isEmpty)
     }
 }

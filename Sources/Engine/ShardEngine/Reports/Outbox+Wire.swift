@@ -63,12 +63,19 @@ extension Outbox: WireCodable {
         writer.write(flows)
         writer.write(eventsLost)
         writer.write(flowsLost)
+        writer.write(gaps.inEvents)
+        writer.write(gaps.inFlows)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         let events = try reader.value([ThresholdEvent].self)
         let flows = try reader.value([FlowRecord].self)
         guard events.count <= Outbox.countMax, flows.count <= Outbox.countMax else { throw reader.fault(.badValue) }
-        self.init(events: events, flows: flows, eventsLost: try reader.value(), flowsLost: try reader.value())
+        let eventsLost: UInt64 = try reader.value()
+        let flowsLost: UInt64 = try reader.value()
+        var gaps = Gaps()
+        gaps.inEvents = try reader.value()
+        gaps.inFlows = try reader.value()
+        self.init(events: events, flows: flows, eventsLost: eventsLost, flowsLost: flowsLost, gaps: gaps)
     }
 }

@@ -108,7 +108,7 @@ extension Shard {
         if agent.thresholdStates.trigger(key, place, at: arrival, until: until, of: thresholds, flowKey: flowKey()) {
             outbox.add(makeEvent(threshold))
         } else {
-            outbox.noteLostEvent()
+            outbox.noteRefusedEvent()
         }
     }
 
