@@ -53,7 +53,7 @@ package struct EventRoutes: Sendable {
         """
         Newest first. A client that passes the last ID it has seen receives every entry, or status 410 if some that it selects \
         were discarded before it read them, or may have been lost before they got an ID. It then continues with the ID in the header \
-        `Weir-Continue-ID`. The ID -1 never fails, and begins at the older retained entries or after the last loss. IDs start at 0, \
+        `Weir-Continue-ID`. The ID -1 never fails, and begins at the older retained entries, but late enough to get past the last loss. IDs start at 0, \
         increase by one for each entry or loss, and reset when the server restarts; an ID larger than the newest is treated as -1. In a cluster, IDs continue \
         after a leader failover, with a gap if the new leader missed entries, and are never reused. If there is nothing newer, the \
         request waits (long polling) and returns an empty array when `timeout` expires.

@@ -39,9 +39,13 @@ extension LongPoll {
         guard let lastLoss = log.discarded.lossIDs(after: start, about: names).last else {
             return await read(log, in: scope, after: start, timeout: timeout)
         }
-        let found: [Numbered<Record>] = await read(log, in: scope, after: start, timeout: .zero)
-        if let newest = found.first, newest.id > lastLoss { return found }
-        return await read(log, in: scope, after: lastLoss, timeout: timeout)
+        var newest: [Numbered<Record>] = await read(log, in: scope, after: nil, timeout: .zero)
+        guard let oldest = newest.last, oldest.id < lastLoss else {
+            return await read(log, in: scope, after: lastLoss, timeout: timeout)
+        }
+        // Clients continue with the ID of the first entry, which must not be before the loss.
+        newest[0] = Numbered(id: max(newest[0].id, lastLoss), record: newest[0].record)
+        return newest
     }
 
     private func hasGap<Record>(in log: RecordLog<Record>, _ scope: LabelScope, after id: Int64) -> Bool {

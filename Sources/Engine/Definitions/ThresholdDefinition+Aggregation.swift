@@ -27,6 +27,12 @@ extension ThresholdDefinition {
         return flow?.isFabricWide == true && !filter.isEmpty && filter.allSatisfy(\.isOfLabel)
     }
 
+    /// Whether shards test it for each data source. Otherwise a coordinator tests one value.
+    package func isTestedInShards(on flow: FlowDefinition?) -> Bool {
+        if isAggregate(on: flow) { return false }
+        return flow?.isFabricWide != true || !filter.isEmpty
+    }
+
     /// Why its aggregate cannot be computed; nil if it can, or if it has none.
     package func aggregationError(isFlow: Bool) -> DefinitionError? {
         guard let aggregation else { return nil }

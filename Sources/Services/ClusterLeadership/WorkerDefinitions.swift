@@ -22,8 +22,7 @@ struct WorkerDefinitions: Sendable {
     init(_ sections: DefinitionSections) {
         let set = sections.set
         version = set.version
-        let inShards = set.thresholds.filter { $0.value.aggregation == nil }
-            .filter { set.flows[$0.value.metric]?.isFabricWide != true }
+        let inShards = set.thresholds.filter { $0.value.isTestedInShards(on: set.flows[$0.value.metric]) }
         let logged = set.flows.filter { $0.value.log }
         reported = RecordLoss(events: .named(Set(inShards.map(\.key))), flows: .named(Set(logged.map(\.key))))
         complete = .definitions(version: set.version, document: sections.workerDocument)

@@ -63,6 +63,22 @@ import Testing
         }
     }
 
+    @Test func aNewClientGetsTheEntriesBeforeALossAndPassesIt() async throws {
+        try await withAPI { api in
+            func ids(_ query: String) async throws -> [Int?] {
+                try await api.ask(.call, "/events/json?" + query).objects.map { $0["eventID"] as? Int }
+            }
+            api.events.accept(Outbox(events: [event("x"), event("y"), event("z")], eventsLost: 1), of: 0)
+            #expect(try await ids("eventID=-1") == [3, 1, 0])
+            #expect(try await ids("eventID=-1&maxEvents=2") == [3, 1])
+            #expect(try await ids("eventID=3") == [])
+            api.events.accept(Outbox(events: [event("x"), event("y")]), of: 0)
+            #expect(try await ids("eventID=-1") == [5, 4, 2, 1, 0])
+            #expect(try await ids("eventID=-1&maxEvents=3") == [5, 4, 2])
+            #expect(try await ids("eventID=-1&maxEvents=1") == [4])
+        }
+    }
+
     @Test func membersOfFlows() async throws {
         try await withAPI { api in
             api.events.events.append([event("x", key: "1,2", values: [1, 2.5]), event("y", key: "")])

@@ -48,7 +48,11 @@ def test_only_a_crash_is_a_loss() -> None:
         equal("earlier records come first", [record["flowID"] for record in poll("starts", first).json], [last])
         equal("a definition without records loses none", poll("rates", last).status, 200)
         equal("without thresholds, no event is lost", front.ask("/events/json?eventID=0").status, 200)
-        equal("a restarted client begins after the loss", poll("starts", -1).json, [])
+        retained = poll("starts", -1).json
+        equal(
+            "a restarted client gets earlier records", [one["flowKeys"] for one in retained], ["10.0.0.2", "10.0.0.1"]
+        )
+        equal("and continues past the loss", poll("starts", retained[0]["flowID"]).json, [])
 
         newest = begin_flow(3, int(refused.headers["Weir-Continue-ID"]))
         equal("later records do not hide the loss", poll("starts", last).status, 410)

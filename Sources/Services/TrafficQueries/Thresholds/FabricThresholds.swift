@@ -203,8 +203,7 @@ package actor FabricThresholds {
         watches = [:]
         for (name, threshold) in set.thresholds {
             let flow = set.flows[threshold.metric]
-            let isOfFabricWideFlow = threshold.filter.isEmpty && flow?.isFabricWide == true
-            guard isOfFabricWideFlow || threshold.isAggregate(on: flow) else { continue }
+            if threshold.isTestedInShards(on: flow) { continue }
             let known = before[name].flatMap { $0.threshold == threshold && $0.flow == flow ? $0 : nil }
             watches[name] = known ?? ThresholdState(threshold: threshold, flow: flow, lastChecked: definedAt)
         }
