@@ -64,7 +64,7 @@ import Testing
     }
 
     @Test func aNewClientGetsTheEntriesBeforeALossAndPassesIt() async throws {
-        try await withAPI { api in
+        try await withAPI { api async throws in
             func ids(_ query: String) async throws -> [Int?] {
                 try await api.ask(.call, "/events/json?" + query).objects.map { $0["eventID"] as? Int }
             }
