@@ -56,26 +56,29 @@ import Testing
         try await withAPI { api in
             api.events.accept(Outbox(events: [event("x")], flows: [flow("f")]), of: 0)
             api.events.accept(Outbox(eventsLost: 1, flowsLost: 1, gaps: Outbox.Gaps()), of: 0)
-            #expect(try await api.ask(.call, "/events/json?eventID=0").objects.isEmpty)
-            #expect(try await api.ask(.call, "/flows/json?flowID=0").objects.isEmpty)
+            for path in ["/events/json?eventID=0", "/flows/json?flowID=0"] {
+                let entries = try await api.ask(.call, path).objects
+                #expect(entries.isEmpty)
+            }
             #expect(api.events.events.nextID == 1 && api.events.flows.nextID == 1)
             #expect(api.events.events.counters.lost == 1 && api.events.flows.counters.lost == 1)
         }
     }
 
     @Test func aNewClientGetsTheEntriesBeforeALossAndPassesIt() async throws {
-        try await withAPI { api async throws in
-            func ids(_ query: String) async throws -> [Int?] {
-                try await api.ask(.call, "/events/json?" + query).objects.map { $0["eventID"] as? Int }
+        try await withAPI { api in
+            func expect(_ query: String, _ expected: [Int?]) async throws {
+                let ids = try await api.ask(.call, "/events/json?" + query).objects.map { $0["eventID"] as? Int }
+                #expect(ids == expected, "\(query)")
             }
             api.events.accept(Outbox(events: [event("x"), event("y"), event("z")], eventsLost: 1), of: 0)
-            #expect(try await ids("eventID=-1") == [3, 1, 0])
-            #expect(try await ids("eventID=-1&maxEvents=2") == [3, 1])
-            #expect(try await ids("eventID=3") == [])
+            try await expect("eventID=-1", [3, 1, 0])
+            try await expect("eventID=-1&maxEvents=2", [3, 1])
+            try await expect("eventID=3", [])
             api.events.accept(Outbox(events: [event("x"), event("y")]), of: 0)
-            #expect(try await ids("eventID=-1") == [5, 4, 2, 1, 0])
-            #expect(try await ids("eventID=-1&maxEvents=3") == [5, 4, 2])
-            #expect(try await ids("eventID=-1&maxEvents=1") == [4])
+            try await expect("eventID=-1", [5, 4, 2, 1, 0])
+            try await expect("eventID=-1&maxEvents=3", [5, 4, 2])
+            try await expect("eventID=-1&maxEvents=1", [4])
         }
     }
 
