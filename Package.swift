@@ -552,8 +552,8 @@ let package = Package(
         tests(
             "Engine/QueriesTests",
             [
-                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "ExactStatistics", "FlowLanguage", "MetricCatalogue", "Queries",
-                "QueryScope", "SeededRandom", "SFlow", "ShardEngine", "Wire",
+                "AgentRecords", "Bytes", "Capture", "DatagramBuilding", "ExactStatistics", "FlowLanguage", "Labels", "MetricCatalogue",
+                "Queries", "QueryScope", "SeededRandom", "SFlow", "ShardEngine", "Wire",
             ]),
         tests(
             "Engine/ShardEngineTests",

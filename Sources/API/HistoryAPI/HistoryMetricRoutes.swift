@@ -91,7 +91,8 @@ package struct HistoryMetricRoutes: Sendable {
             isDated = true
             return network.lags(of: ports.ports.keys).removingSharedLAGs(from: ports)
         }
-        return isDated ? agents : traffic.reader(for: request).withoutLAGs(agents, try request.labelSelector())
+        if isDated { return agents }
+        return await traffic.reader(for: request).summands(among: agents, try request.labelSelector(), during: interval)
     }
 
     private func metrics(

@@ -11,7 +11,7 @@ package enum Question: Sendable {
 
     /// All queries with a single round.
     package static let gathered: [any GatheredQuery.Type] = [
-        ExceededQuery.self, LAGOverlapQuery.self,
+        ExceededQuery.self, LAGOverlapQuery.self, LAGExcessQuery.self,
         AgentQuery.self, DataSourceQuery.self, MetricArrivalQuery.self, FlowLocationQuery.self, KeyArrivalQuery.self,
         ShardStatisticsQuery.self,
         PortQuery.self, HostQuery.self, AgentSharingQuery.self, DropQuery.self, TriggeredQuery.self, PollingQuery.self,

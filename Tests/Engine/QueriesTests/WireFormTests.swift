@@ -7,6 +7,7 @@ import Capture
 import DatagramBuilding
 import ExactStatistics
 import FlowLanguage
+import Labels
 import MetricCatalogue
 import Queries
 import QueryScope
@@ -74,6 +75,9 @@ private func canonicalText(_ value: some Any) -> String {
                 .gathered(HostQuery(agents: .all, address: try HostAddress("00-11-22-33-44-55"), ifIndex: 7, hostsMax: 10)),
                 .gathered(HostQuery(agents: .all, address: try HostAddress("2001:db8::1"), hostsMax: 0)),
                 .gathered(TriggeredQuery(agents: agents, thresholds: ["much", "é"])), .gathered(PollingQuery(agents: .all)),
+                .gathered(
+                    LAGExcessQuery(
+                        agents: .all, metrics: [MetricName("ifspeed")], lags: [IPAddress(v4: 0x0A00_0001): DeviceLAGs([99: 1])])),
                 .text(
                     TextQuery(
                         agents: agents, filter: filter,
@@ -169,7 +173,7 @@ private func canonicalText(_ value: some Any) -> String {
 
     @Test func everythingComesBack() throws {
         let messages = try WireForms.messages()
-        #expect(WireForms.questions.count == 22)
+        #expect(WireForms.questions.count == 23)
         // Checks that the messages are not all empty.
         for (name, bytesMin) in [
             ("Outbox", 100), ("Optional<Array<Row>>", 500), ("Optional<TextPage>", 1_000), ("Array<MetricPartial>", 300),

@@ -26,8 +26,9 @@ def test_sum_of_a_lag_and_its_members(directory):
     with replayed(network.write(directory / "lag.pcap")) as server:
         path = "/metric/ALL/sum:ifinoctets/json"
         wait_warning(server, path, "LAG")
-        wait_warning(server, "/history/usage/ALL/json?sum=true&labels=current", "LAG")
-        equal("a bill leaves the LAG out", server.json("/history/usage/ALL/json?sum=true")["rows"][0]["ports"], 3)
+        for bill in "/history/usage/ALL/json?sum=true", "/history/usage/ALL/json?sum=true&labels=current":
+            wait_equal("a bill leaves the LAG out", lambda bill=bill: server.json(bill)["rows"][0]["ports"], 3)
+            check("without a warning", "LAG" not in warning(server, bill))
         for other in ["?ifname=swp1&ifname=swp2", "?ifname=swp3&ifname=swp4"]:
             equal(other, warning(server, path + other), "")
         listed = "/history{0}?ports={1}/1,{1}/".format(path, network.agents["leaf"])

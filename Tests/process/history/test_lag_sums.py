@@ -75,3 +75,29 @@ def test_lags_count_once(directory: pathlib.Path) -> None:
         live = server.get(path)
         equal("live terms", [term["metricValue"] for term in live.json], pytest.approx([300_000, 300_000]))
         check("have no warning", "lag_" not in str(live.headers))
+
+        def live_rates(switch: str, query: str, terms: str = "sum:ifinoctets") -> list[int]:
+            found = server.json(f"/metric/{network.agents.get(switch, switch)}/{terms}/json?{query}")
+            return [round(term["metricValue"] / 1000) for term in found]
+
+        def billed_rate(switch: str, query: str = "") -> int:
+            begin = 1000 * (CAPTURE_START + START)
+            path = f"/history/usage/{network.agents[switch]}/json?from={begin}&to={begin + 300_000}&sum=true"
+            response = server.get(f"{path}&labels=current&{query}")
+            check("the bill has no warning", "lag_" not in str(response.headers))
+            return round(response.json["rows"][0]["in"]["mean"] / 8000)
+
+        for switch in network.agents:
+            equal(f"the bill of {switch} by the current labels", billed_rate(switch), 350)
+        for switch in "complete", "partial", "idle":
+            equal(f"the live sum of {switch}", live_rates(switch, "label.customer=a"), [300])
+            equal("its past", rates(switch, "label.customer=a&labels=current"), {300})
+            equal("its bill", billed_rate(switch, "label.customer=a"), 300)
+        terms = "sum:ifoutoctets,min:ifinoctets,sum:ifinoctets"
+        equal("each term has its own ports", live_rates("partial", "label.customer=a", terms), [0, 100, 300])
+
+        rule = {"ports": ["2"], "labels": {"customer": "b"}}
+        equal("a member's own label", server.ask("/label/b/json", "PUT", body=json.dumps(rule)).status, 204)
+        wait_equal("a shared LAG does not count", lambda: live_rates("complete", "label.customer=a"), [100])
+        equal("nor in the past", rates("complete", "label.customer=a&labels=current"), {100})
+        equal("nor in a bill", billed_rate("complete", "label.customer=a"), 100)

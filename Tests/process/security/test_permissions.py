@@ -235,6 +235,8 @@ def test_inputs_of_mitigation(directory):
         rate = '{"switches":["a"],"labels":{"sampling_rate":"4000000000"}}'
         site = '{"switches":["a"],"labels":{"site":"a"}}'
         equal("and so are stated rates", server.ask("/label/rate/json", "PUT", STRANGER, rate).status, 204)
+        name = '{"name":"a"}'
+        equal("and names", server.ask("/name/10.0.0.1/json", "PUT", STRANGER, '{"name":"b"}').status, 204)
         protect("automatic")
         equal(
             "the protected group cannot be created", server.ask("/group/site/json", "PUT", STRANGER, wide).status, 401
@@ -255,6 +257,10 @@ def test_inputs_of_mitigation(directory):
             ("DELETE", "/label/rate/json", None),
             ("PUT", "/label/json", f'{{"new":{rate}}}'),
             ("POST", "/label/json", f'{{"rate":{site}}}'),
+            ("PUT", "/name/10.0.0.1/json", name),
+            ("PUT", "/name/10.0.0.2/json", '{"ports":{"1":"uplink"}}'),
+            ("DELETE", "/name/10.0.0.1/json", None),
+            ("PUT", "/name/json", f'{{"10.0.0.1":{name}}}'),
         ]:
             answer = server.ask(path, method, STRANGER, body)
             check(
@@ -265,8 +271,14 @@ def test_inputs_of_mitigation(directory):
         for rules in [f'"new":{rate}', f'"rate":{site}']:
             answer = server.ask("/definitions/json", "PUT", STRANGER, f'{{"labels":{{{rules}}}}}')
             check("a document needs protect too", answer.status == 403 and "role protect" in answer.text, answer.text)
+        answer = server.ask("/definitions/json", "PUT", STRANGER, f'{{"names":{{"10.0.0.1":{name}}}}}')
+        check("also for a name", answer.status == 403 and "role protect" in answer.text, answer.text)
+        equal("the token renames", server.ask("/name/10.0.0.1/json", "PUT", bearer(token), name).status, 204)
         equal("other labels are open", server.ask("/label/site/json", "PUT", STRANGER, site).status, 204)
         equal("the token changes a rate", server.ask("/label/new/json", "PUT", bearer(token), rate).status, 204)
+        for rule in "rate", "new":
+            equal("and deletes it", server.ask(f"/label/{rule}/json", "DELETE", bearer(token)).status, 204)
+        equal("without rates, names are open", server.ask("/name/10.0.0.1/json", "DELETE", STRANGER).status, 204)
         equal("the group is unchanged", server.json("/group/site/json"), {"web": ["192.0.2.0/24"]})
         equal("other groups are open, as released", server.ask("/group/other/json", "PUT", STRANGER, wide).status, 204)
 

@@ -14,6 +14,10 @@ extension DefinitionKind {
             .write(orProtectIf: "DDoS mitigation is enabled and the rule sets \(RateFinding.label)") {
                 service.active.protectsSamplingRates && $0.changesSamplingRate(in: service.active)
             }
+        case .write where self == .assignedName:
+            .write(orProtectIf: "DDoS mitigation is enabled and a label rule sets \(RateFinding.label)") { _ in
+                service.active.protectsNames
+            }
         case .write: .write
         case .protect: .protect
         case .admin: self.canBelongToScripts ? .adminOrScript : .admin
@@ -24,7 +28,7 @@ extension DefinitionKind {
 }
 
 extension DefinitionID {
-    package func roleToChange(from old: DefinitionSet, to new: DefinitionSet) -> Role {
+    fileprivate func roleToChange(from old: DefinitionSet, to new: DefinitionSet) -> Role {
         let changesRate: Bool = kind == .label && [old, new].contains { $0.setsSamplingRate(rule: name) }
         return changesRate && old.protectsSamplingRates ? .protect : roleToChange(in: old)
     }
@@ -40,6 +44,17 @@ extension DefinitionID {
 }
 
 extension DefinitionSet {
+    /// The role that each change of a document needs. It reads the label rules once for all of them.
+    package func rolesToChange(to new: DefinitionSet) -> (DefinitionID) -> Role {
+        let protectsNames: Bool = protectsNames
+        return { $0.kind == .assignedName && protectsNames ? .protect : $0.roleToChange(from: self, to: new) }
+    }
+
+    /// Assigning or removing a name changes which switches and ports a rule matches.
+    fileprivate var protectsNames: Bool {
+        protectsSamplingRates && labelRules.values.contains { $0.labels[RateFinding.label] != nil }
+    }
+
     /// Stated rates, like the topology, are part of the evidence for an automatic mitigation.
     fileprivate var protectsSamplingRates: Bool { DefinitionID(.topology, name: "").roleToChange(in: self) == .protect }
 

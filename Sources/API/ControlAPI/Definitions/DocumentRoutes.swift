@@ -106,9 +106,9 @@ struct DocumentRoutes: Sendable {
     }
 
     private func authorize(_ ids: [DefinitionID], in plan: DefinitionPlan, for caller: Caller) throws {
-        let denied = ids.first { !caller.has($0.roleToChange(from: plan.old, to: plan.new)) }
-        guard let denied else { return }
-        let role = denied.roleToChange(from: plan.old, to: plan.new).rawValue
+        let roleToChange = plan.old.rolesToChange(to: plan.new)
+        guard let denied = ids.first(where: { !caller.has(roleToChange($0)) }) else { return }
+        let role = roleToChange(denied).rawValue
         throw HTTPProblem(
             403, "\(denied.title): changing it, or comparing its secrets, needs the role \(role)", code: .roleRequired,
             parameters: ["role": "\(role)"])
@@ -139,10 +139,11 @@ struct DocumentRoutes: Sendable {
     }
 
     private func audit(_ plan: DefinitionPlan, _ request: RouteRequest) {
+        let roleToChange = plan.old.rolesToChange(to: plan.new)
         for id in plan.changed {
             request.auditedParts.add(
                 id.kind.path + (id.kind.isOnlyOne ? "" : "/" + id.name) + "/json",
-                needing: id.roleToChange(from: plan.old, to: plan.new),
+                needing: roleToChange(id),
                 previous: plan.old.audited(id.kind, name: id.name), current: plan.new.audited(id.kind, name: id.name))
         }
     }

@@ -92,7 +92,7 @@ package struct UsageRoutes: Sendable {
 
     private func report(_ request: RouteRequest) async throws -> UsageReport {
         let unlabeled = try await query(request)
-        let selection = try await UsageSelection(unlabeled, request, resolver)
+        let selection = try await UsageSelection(unlabeled, request, resolver, traffic.reader(for: request))
         let result = try await traffic.reader(for: request).history.usage(selection.query)
         let table = resolver.labels.latestTable
         let assignedNames: AssignedNameTable = traffic.definitions().assignedNames

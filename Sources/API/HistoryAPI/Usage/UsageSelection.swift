@@ -10,6 +10,7 @@ internal import HTTPRouter
 internal import Labels
 internal import Monitors
 internal import QueryScope
+internal import TrafficQueries
 
 struct UsageSelection {
     private(set) var query: UsageQuery
@@ -24,7 +25,9 @@ struct UsageSelection {
     private static let groupsMax = 20_000
 
     /// - Parameter unlabeled: the query without its labels.
-    init(_ unlabeled: UsageQuery, _ request: RouteRequest, _ resolver: AgentResolver) async throws {
+    init(_ unlabeled: UsageQuery, _ request: RouteRequest, _ resolver: AgentResolver, _ reader: TrafficReader)
+        async throws
+    {
         query = unlabeled
         label = try request.text(Self.groupBy.name).map { text in
             if let name = LabelSelector.labelName(in: text), LabelSyntax.isName(name) { return name }
@@ -35,7 +38,7 @@ struct UsageSelection {
             if let network = past.network {
                 try await select(in: network, request, resolver)
             } else {
-                try await selectCurrent(request, resolver)
+                try await selectCurrent(request, resolver, reader)
             }
         guard let label else { return }
         guard groups.count <= Self.groupsMax else {
@@ -89,10 +92,18 @@ struct UsageSelection {
         }
     }
 
-    private mutating func selectCurrent(_ request: RouteRequest, _ resolver: AgentResolver) async throws -> [String:
-        DatedSelection]
+    private mutating func selectCurrent(_ request: RouteRequest, _ resolver: AgentResolver, _ reader: TrafficReader)
+        async throws -> [String: DatedSelection]
     {
         query.agents = try await resolver.restrict(query.agents, toLabelsOf: request)
+        // The current labels select the ports, but only the LAGs of each time show which counters repeat others.
+        if query.isSum, label == nil, let network = await resolver.labels.monitor.past(during: query.interval).network {
+            query.agents = reader.withoutSharedLAGs(query.agents, try request.labelSelector())
+            query.facts = UsageQuery.Facts(
+                selection: nil, selectsOnlyByLabels: false, lags: network.lags(at: query.agents),
+                presence: network.presence)
+            return [:]
+        }
         guard let label else {
             let scope = try await resolver.labels.scope(of: request)
             let ports = scope.ports.map { summands(among: $0, in: scope.table) }
