@@ -15,8 +15,10 @@ struct InboundTraffic: CustomTestStringConvertible {
     let sourceCount: UInt32
     /// Whether each source has one flow, as a reflector has.
     let hasFixedPorts: Bool
+    /// If set, each source has its own distance of 6 to 20 routers, and its TTLs vary by up to this.
+    var jitter: UInt8?
+    var samplesPerRouter = 1_000.0
 
-    static let samplesPerRouter = 1_000.0
     static let all: [InboundTraffic] = TTLs.allCases.flatMap { ttls in
         [1, 40, 1_000, 1 << 22].flatMap { count in
             [false, true].map { InboundTraffic(ttls: ttls, sourceCount: count, hasFixedPorts: $0) }
@@ -25,8 +27,9 @@ struct InboundTraffic: CustomTestStringConvertible {
 
     var testDescription: String { "\(ttls), \(sourceCount) sources, fixed ports: \(hasFixedPorts)" }
 
-    private func ttl(using random: inout SeededGenerator) -> UInt8 {
-        switch ttls {
+    private func ttl(of source: UInt32, using random: inout SeededGenerator) -> UInt8 {
+        if let jitter { return 58 - UInt8(source % 15) - .random(in: 0...jitter, using: &random) }
+        return switch ttls {
         case .equal: 56
         case .twoPaths: .random(in: 54...55, using: &random)
         case .rareShortcut: Int.random(in: 0..<50, using: &random) == 0 ? 56 : 54
@@ -45,15 +48,17 @@ struct InboundTraffic: CustomTestStringConvertible {
         for (router, before) in routersBefore.enumerated() {
             let agent = IPAddress(v4: 1 + UInt32(router))
             let id = ObservationPoint(agent: agent, source: DataSource(classNumber: 0, index: 1), isIngress: true)
-            for _ in 0..<Int(Self.samplesPerRouter) {
-                let source = IPAddress(v4: 0x6440_0000 + UInt32.random(in: 0..<sourceCount, using: &random))
+            for _ in 0..<Int(samplesPerRouter) {
+                let number = UInt32.random(in: 0..<sourceCount, using: &random)
+                let source = IPAddress(v4: 0x6440_0000 + (jitter == nil ? number : number << 16))
                 var one = FlowObservation()
                 one.point = evidence.index(of: id, scale: 1_000, CountingEvidence.Point(id))
                 one.output = 6
                 one.packet = PacketIdentity(
-                    from: source, to: IPAddress(v4: 0xC633_6407), ttl: ttl(using: &random) - before, tunnelTTL: nil)
+                    from: source, to: IPAddress(v4: 0xC633_6407), ttl: ttl(of: number, using: &random) - before,
+                    tunnelTTL: nil)
                 one.packet.add(
-                    ports: hasFixedPorts ? 1 : .random(in: 0...UInt32.max, using: &random),
+                    ports: hasFixedPorts ? 1 : .random(in: 0...(jitter == nil ? UInt32.max : 40), using: &random),
                     from: MACAddress(100 + UInt64(router)), to: MACAddress(200 + UInt64(router)))
                 evidence.add(one, samples: 1, packets: 1_000)
             }
@@ -66,7 +71,7 @@ struct InboundTraffic: CustomTestStringConvertible {
             all.add(verdict, packets: Double(amount.samples))
             if verdict.isCounted { counted += Double(amount.samples) }
         }
-        return (counted / Self.samplesPerRouter, all.low / Self.samplesPerRouter, all.high / Self.samplesPerRouter)
+        return (counted / samplesPerRouter, all.low / samplesPerRouter, all.high / samplesPerRouter)
     }
 }
 
@@ -84,6 +89,22 @@ struct InboundTraffic: CustomTestStringConvertible {
         #expect(found.low < 1.05 && found.high > 0.95, "\(found)")
         guard ![.random, .belowInitial].contains(traffic.ttls) else { return }
         #expect(abs(found.total - 1) < 0.05, "\(found)")
+    }
+
+    @Test(arguments: [0, 1, 3, 8] as [UInt8], [200.0, 1_500, 8_000])
+    func sourcesAtManyDistancesCountOnce(jitter: UInt8, samples: Double) {
+        let traffic = InboundTraffic(
+            ttls: .equal, sourceCount: 300, hasFixedPorts: false, jitter: jitter, samplesPerRouter: samples)
+        for routersBefore: [UInt8] in [[0, 1, 2, 3], [0, 2, 4, 6]] {
+            let found = traffic.count(routersBefore: routersBefore)
+            #expect(found.low < 1.05 && found.high > 0.95, "\(routersBefore): \(found)")
+            // Few samples do not show a shift of one router, and a TTL below 33 looks like that of a nearby source.
+            let isVisible = samples > 200 || routersBefore[1] > 1
+            guard isVisible, 20 + jitter + routersBefore[3] < 32 else { continue }
+            #expect(abs(found.total - 1) < 0.1, "\(routersBefore): \(found)")
+        }
+        let parallel = traffic.count(routersBefore: [0, 0, 0, 0])
+        #expect(parallel.total > 3.8, "\(parallel)")
     }
 
     /// Their samples are those of routers in series, unless each flow has one TTL and shows up at only one of them.

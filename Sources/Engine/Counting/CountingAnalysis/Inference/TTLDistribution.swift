@@ -76,8 +76,13 @@ struct TTLDistribution {
     private var nearest: (hops: Int, samples: Int) { samplesByHops.min { $0.key < $1.key }.map { ($0, $1) } ?? (0, 0) }
 
     func order(after other: TTLDistribution) -> Order {
-        // A router turns random TTLs into random TTLs.
-        guard !plausibility.isRandom, !other.plausibility.isRandom else { return .unknown }
+        let found: Order = apparentOrder(after: other)
+        // A router turns random TTLs into random TTLs. A shift still counts, because long paths look random too.
+        let mayBeRandom: Bool = plausibility.isRandom || other.plausibility.isRandom
+        return mayBeRandom && found == .same ? .unknown : found
+    }
+
+    private func apparentOrder(after other: TTLDistribution) -> Order {
         let shift: Double = mean - other.mean
         let margin: Double = Self.deviationsMin * (varianceOfMean + other.varianceOfMean).squareRoot()
         let hasEqualMeans: Bool = abs(shift) + margin < 1 && abs(shift) <= margin
