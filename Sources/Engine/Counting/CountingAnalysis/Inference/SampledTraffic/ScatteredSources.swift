@@ -79,6 +79,9 @@ struct ScatteredSources {
             }
         }
         guard byRouters[nearest, default: 0] <= nearestShareMax * all else { return false }
+        // The public address of the site's NAT has the TTLs of all hosts behind it.
+        let staysInSite: Bool = byRouters.keys.allSatisfy { $0 <= TrafficClass.localRoutersMax }
+        if nearest <= PathJudge.nearbyRoutersMax, staysInSite { return false }
         let isSpread: Bool = byRouters.values.allSatisfy { $0 <= Self.commonestShareMax * all }
         return 2 * distant > all || byRouters.count > Self.nearbyTTLsMax && isSpread
     }
