@@ -12,7 +12,7 @@ import Testing
         "/prometheus/metrics/ALL/ALL/txt", "/prometheus/sd", "/prometheus/analyzer/txt", "/api-docs", "/html/index.html", "/",
         "/flowkeys/json", "/activeflows/ALL/srcdst/json", "/events/json", "/flows/json",
         "/html/login.html", "/html/login.js", "/html/style.css", "/html/icon.svg", "/html/", "/api", "/api/", "/api/index.html",
-        "/html/components/downloads.js", "/html/data/api.js", "/html/views/overview.js", "/flowkeys/descriptions/json", "/cluster/json",
+        "/html/components/csv.js", "/html/data/api.js", "/html/views/overview.js", "/flowkeys/descriptions/json", "/cluster/json",
         "/manual", "/manual/", "/manual/deploy/docs/README.md",
         "/topology/nodes/json", "/topology/unmatched/json",
         "/topology/links/json", "/topology/ports/EDGE/json", "/topology/status/json", "/topology/unknown/json",
