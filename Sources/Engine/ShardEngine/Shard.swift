@@ -73,6 +73,8 @@ package final class Shard {
     private var countedAgents = 0
     /// Set while a query sees only some of the agents; see ``ShardSlices``.
     var slice: AgentSlice? { didSet { isSliced = slice != nil } }
+    /// Whether DDoS detection distrusts the sampling rates of a new agent until they are checked.
+    package var awaitsRateChecks: Bool = true
 
     /// Datagrams may have arrivals up to this much earlier than previous ones: from another node's clock, or in merged
     /// captures. Unit: nanoseconds.

@@ -75,6 +75,8 @@ package struct ProtectionTrial {
     private init(_ policy: Policy, _ topology: Topology) {
         detector = Detector(policy)
         shard.setTopology(topology)
+        // The agents are new only to this shard.
+        shard.awaitsRateChecks = false
     }
 
     private mutating func add(_ datagram: PastDatagram) {

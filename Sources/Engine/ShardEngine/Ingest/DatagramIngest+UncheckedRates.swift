@@ -20,7 +20,7 @@ extension DatagramIngest {
     /// Whether DDoS detection must suspect the rate of the current sample, because its check is still to come.
     func awaitsRateCheck(_ sample: FlowSample) -> Bool {
         let age: Int64 = arrival - agent.firstArrival
-        guard age < Self.secondPollTimeout else { return false }
+        guard age < Self.secondPollTimeout, shard.awaitsRateChecks else { return false }
         guard sample.sequenceNumber % Self.overstatementMax != Self.overstatementMax - 1 else { return false }
         let slot = RateSlot(source: source, isEgress: sample.direction == .egress)
         guard agent.rateChecks.isSampled(slot), !poolConfirmsRate(of: sample) else { return false }
