@@ -154,11 +154,10 @@ def look_up(server, port, datagrams, routes, what):
         return {key for pair in flows(server, "pairs") if (key := expected(routes, *pair.split(",")))}
 
     for _ in range(20):
-        # Each time anew, so that nothing is left of the table before. In a cluster all of this takes its time.
-        server.ask("/flow/routed/json", "DELETE")
-        server.ask(
-            "/flow/routed/json", "PUT", body=json.dumps({"keys": ",".join(KEYS), "value": "bytes", "n": 1000, "t": 600})
-        )
+        # Nothing may be left of the table before. Missing keys only need the datagrams again.
+        if not flows(server, "routed") <= wanted():
+            server.ask("/flow/routed/json", "DELETE")
+            define(server, "/flow/routed/json", {"keys": ",".join(KEYS), "value": "bytes", "n": 1000, "t": 600})
         send_udp(port, renumbered(datagrams))
         try:
             wait_until("the keys are those of the table", lambda: flows(server, "routed") == wanted(), 2)
@@ -174,13 +173,18 @@ ROUND = itertools.count(1)
 
 
 def renumbered(datagrams):
-    """The same datagrams with later sequence numbers: others would be duplicates. (Version, type and address come
-    before.)"""
+    """The same packets in later datagrams and samples: with their old sequence numbers, they would be copies."""
     offset = next(ROUND) * 100_000
     for data in datagrams:
         changed = bytearray(data)
-        (number,) = struct.unpack_from(">I", changed, 16)
-        struct.pack_into(">I", changed, 16, number + offset)
+        # The datagram's number and uptime follow the version, the IPv4 address and the sub-agent.
+        fields, sample = [16, 20], 28
+        while sample < len(data):
+            fields.append(sample + 8)
+            sample += 8 + struct.unpack_from(">I", data, sample + 4)[0]
+        for field in fields:
+            (number,) = struct.unpack_from(">I", data, field)
+            struct.pack_into(">I", changed, field, (number + offset) % (1 << 32))
         yield bytes(changed)
 
 
